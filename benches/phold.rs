@@ -32,7 +32,7 @@ faultline::config! {
     /// The settings of a [`Forwarder`].
     pub struct ForwarderConfig {
         /// The number of messages that the node sends when it boots.
-        tokens: u32 = 1, in 0, 1e6, "";
+        tokens: u32 = 1, in 0, 1e6;
     }
 }
 

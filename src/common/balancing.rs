@@ -61,19 +61,19 @@ crate::config! {
     /// Settings for load balancing policies and circuit breakers.
     pub struct BalancingConfig {
         /// The number of servers that the power-of-two-choices and peak-ewma policies sample.
-        choices: u32 = 2, in 1, MAX_CHOICES, "";
+        choices: u32 = 2, in 1, MAX_CHOICES;
         /// The number of positions that each server has on the hash ring.
-        virtual_nodes: u32 = 100, in 1, 10000, "";
+        virtual_nodes: u32 = 100, in 1, 10000;
         later:
         /// The time constant with which the peak-ewma policy forgets a server's past latency.
-        decay: Micros = Micros::secs(10), in 0.001, 3600, "";
+        decay: Micros = Micros::secs(10), in 0.001, 3600;
         /// The number of consecutive failures that opens a server's circuit breaker; 0 disables circuit breakers.
-        breaker: u32 = 0, in 0, 1000, "";
+        breaker: u32 = 0, in 0, 1000;
         /// The time that a circuit breaker stays open before it allows a trial request.
-        open: Micros = Micros::secs(5), in 0.001, 3600, "";
+        open: Micros = Micros::secs(5), in 0.001, 3600;
         /// The maximum number of requests in flight to each server. Further requests wait (backpressure); 0 for no
         /// limit.
-        window: u32 = 0, in 0, 1000000, "";
+        window: u32 = 0, in 0, 1000000;
         /// The limit on a server's requests in flight under bounded-load-hash, as a percentage of the average.
         bound: u32 = 125, in 100, 10000, "%";
         /// The share of servers with an open circuit breaker at which no further breaker opens.

@@ -41,32 +41,32 @@ crate::config! {
     /// Timeout, retry and hedging settings for outgoing requests.
     pub struct RpcConfig {
         /// The time to wait for the response to each attempt; 0 waits forever.
-        timeout: Micros = Micros::ZERO, in 0, 86400, "";
+        timeout: Micros = Micros::ZERO, in 0, 86400;
         /// The maximum number of retries after the first attempt.
-        retries: u32 = 0, in 0, 1000000, "";
+        retries: u32 = 0, in 0, 1000000;
         /// The backoff strategy, which sets the wait before each retry.
-        backoff: Jitter = Jitter::None, in 0, 0, "";
+        backoff: Jitter = Jitter::None;
         /// The base wait before a retry, which exponential backoff doubles with each failure.
-        base: Micros = Micros::ms(100), in 0, 3600, "";
+        base: Micros = Micros::ms(100), in 0, 3600;
         /// The upper limit on exponential backoff.
-        cap: Micros = Micros::secs(2), in 0, 86400, "";
+        cap: Micros = Micros::secs(2), in 0, 86400;
         /// The time without a response after which a hedged request goes to another server; 0 disables hedging.
-        hedge: Micros = Micros::ZERO, in 0, 86400, "";
+        hedge: Micros = Micros::ZERO, in 0, 86400;
         /// The retries and hedges allowed per second, in addition to `retry_ratio`; unlimited if both are 0.
         budget: f64 = 0.0, in 0.0, 100000.0, "1/s";
         later:
         /// The retries and hedges allowed per request (0.1 is 10%), on top of `retry_budget`; unlimited if both are 0.
-        ratio: f64 = 0.0, in 0.0, 100.0, "";
+        ratio: f64 = 0.0, in 0.0, 100.0;
         /// The total time allowed for a request, including retries, which is propagated to servers; 0 for no deadline.
-        deadline: Micros = Micros::ZERO, in 0, 86400, "";
+        deadline: Micros = Micros::ZERO, in 0, 86400;
         /// The maximum number of requests queued because of `max_in_flight`. Further requests fail immediately.
-        hold: u32 = 1000, in 0, 1000000, "";
+        hold: u32 = 1000, in 0, 1000000;
         /// Whether to cancel attempts that are no longer needed, because another has succeeded or they have timed out.
-        cancel: bool = false, in 0, 0, "";
+        cancel: bool = false;
         /// Whether to tie requests: as soon as one server starts on its copy, the other copies are canceled.
-        tied: bool = false, in 0, 0, "";
+        tied: bool = false;
         /// The longest time that a request is queued because of `max_in_flight` before it fails; 0 waits forever.
-        max_wait: Micros = Micros::secs(30), in 0, 86400, "";
+        max_wait: Micros = Micros::secs(30), in 0, 86400;
     }
 }
 

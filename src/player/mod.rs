@@ -38,8 +38,8 @@ pub use coordinator::{Player, StepPhase};
 pub use export::animation::{Animation, AnimationSpec, FRAME_RATES, MAX_FRAMES};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use export::clip::default_clip;
-pub(crate) use export::files::canvas_svg;
 pub(crate) use export::comparison_report::{Report, ReportBuilder, ReportFormat};
+pub(crate) use export::files::canvas_svg;
 pub use export::files::{ExportFormat, ExportedFile};
 pub(crate) use export::svg_recorder::SvgRecorder;
 #[cfg(target_arch = "wasm32")]
@@ -67,13 +67,13 @@ pub use panels::slider::Slider;
 pub use panels::status::{property_results, recent_event_announcement, state_announcements, state_summary, verdict};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use panels::timed_faults::{region_faults, timed_faults};
-#[cfg(target_arch = "wasm32")]
-pub(crate) use parts::{REPEAT_SEEDS, SIDE_NAME_HEIGHT};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use parts::{Analysis, Horizon};
 pub use parts::{
     Breakpoint, MAX_CHARTS, MAX_OPEN_VIEWS, MAX_SELECTED, MAX_STEPS_PER_FRAME, Notice, SPEED_RANGE, SPEED_STEPS,
 };
+#[cfg(target_arch = "wasm32")]
+pub(crate) use parts::{REPEAT_SEEDS, SIDE_NAME_HEIGHT};
 pub use queries::breakpoints::BreakpointChoices;
 pub use queries::comparison::{MetricComparison, compare_metrics, compare_verdicts};
 pub use queries::comparison_rows::{ComparisonRow, format_change};

@@ -16,7 +16,7 @@ crate::config! {
     /// The settings of a dummy component.
     pub struct DummyConfig {
         /// Unused.
-        idle: bool = false, in 0, 0, "";
+        idle: bool = false;
     }
 }
 

@@ -24,6 +24,8 @@ mod views;
 
 pub use analysis::{Analysis, Horizon, REPEAT_SEEDS};
 pub use announcer::{Announcer, MAX_ANNOUNCEMENT_AGE};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use baseline::SIDE_NAME_HEIGHT;
 pub use baseline::{Baseline, SHARED_SNAPSHOT_BUDGET, build_timeline};
 pub use bookmarks::Bookmarks;
 pub use breakpoints::{Breakpoint, Breakpoints};
@@ -40,5 +42,3 @@ pub use selection::{MAX_SELECTED, is_linked};
 pub use stops::{JumpPlan, Stops};
 pub use viewport::Viewport;
 pub use views::{LinkedViews, MAX_CHARTS, MAX_OPEN_VIEWS, Reschedule};
-#[cfg(target_arch = "wasm32")]
-pub(crate) use baseline::SIDE_NAME_HEIGHT;

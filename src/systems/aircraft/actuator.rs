@@ -26,15 +26,15 @@ crate::config! {
     /// Settings of an actuator.
     pub struct ActuatorConfig {
         /// Voting rule for the computers' commands. The mean does not mask faults.
-        rule: VotingRule = VotingRule::Median, in 0, 0, "";
+        rule: VotingRule = VotingRule::Median;
         /// Computers whose commands the actuator uses. With own-lane, a faulty computer disables its whole lane.
-        hears: InputSelection = InputSelection::All, in 0, 0, "";
+        hears: InputSelection = InputSelection::All;
         /// Time to wait for the remaining commands after the first command of a round arrives.
-        window: Micros = Micros::ms(200), in 0.0, 3600, "";
+        window: Micros = Micros::ms(200), in 0.0, 3600;
         /// Injected failure mode.
-        fault: ActuatorFault = ActuatorFault::None, in 0, 0, "";
+        fault: ActuatorFault = ActuatorFault::None;
         /// Mean time until a permanent hard-over failure (exponentially distributed); 0 disables wear-out.
-        life: Micros = Micros::ZERO, in 0, 31536000, "";
+        life: Micros = Micros::ZERO, in 0, 31536000;
     }
 }
 

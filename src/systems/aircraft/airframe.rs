@@ -15,9 +15,9 @@ crate::config! {
     /// Settings of an airframe.
     pub struct AirframeConfig {
         /// Duration of one control round. It must exceed the delay from the sensors to the control surface.
-        period: Micros = Micros::secs(1), in 0.001, 3600, "";
+        period: Micros = Micros::secs(1), in 0.001, 3600;
         /// Maximum pitch change from gusts per round, in either direction, in thousandths of a degree.
-        gust: u32 = 600, in 0, 10000, "";
+        gust: u32 = 600, in 0, 10000;
     }
 }
 

@@ -32,23 +32,23 @@ crate::config! {
         /// Pitch that the pilot requests, in degrees.
         wish: f64 = 0.0, in -15.0, 15.0, "°";
         /// Voting rule for the sensors' samples. The mean does not mask faults.
-        rule: VotingRule = VotingRule::Median, in 0, 0, "";
+        rule: VotingRule = VotingRule::Median;
         /// Sensors whose samples the computer uses. With own-lane, a faulty sensor disables its whole lane.
-        hears: InputSelection = InputSelection::All, in 0, 0, "";
+        hears: InputSelection = InputSelection::All;
         /// Time to wait for the remaining samples after the first sample of a round arrives.
-        window: Micros = Micros::ms(200), in 0.0, 3600, "";
+        window: Micros = Micros::ms(200), in 0.0, 3600;
         /// Maximum deviation of an input from the median under mid-value-select, in thousandths of a degree.
-        apart: u32 = 1000, in 0, 1000000, "";
+        apart: u32 = 1000, in 0, 1000000;
         /// Consecutive rounds for which an input may exceed the tolerance before mid-value-select excludes it.
-        strikes: u32 = 3, in 0, 1000, "";
+        strikes: u32 = 3, in 0, 1000;
         /// Software diversity of the computers. Identical programs share their bugs.
-        designs: SoftwareDiversity = SoftwareDiversity::Alike, in 0, 0, "";
+        designs: SoftwareDiversity = SoftwareDiversity::Alike;
         /// Pitch above which an injected software bug reverses the command, in degrees; 0 disables the bug.
         flaw_above: f64 = 0.0, in 0.0, 30.0, "°";
         /// Injected failure mode.
-        fault: ComputerFault = ComputerFault::None, in 0, 0, "";
+        fault: ComputerFault = ComputerFault::None;
         /// Mean time until a permanent hard-over failure (exponentially distributed); 0 disables wear-out.
-        life: Micros = Micros::ZERO, in 0, 31536000, "";
+        life: Micros = Micros::ZERO, in 0, 31536000;
     }
 }
 

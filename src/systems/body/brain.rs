@@ -53,13 +53,13 @@ crate::config! {
         /// Blood flow at rest, in ml/min.
         flow: u32 = 700, in 10, 5000, "ml/min";
         /// Control of ventilation: carbon dioxide feedback or a fixed rate.
-        breathing: VentilationControl = VentilationControl::ByCarbon, in 0, 0, "";
+        breathing: VentilationControl = VentilationControl::ByCarbon;
         /// Extra ventilation per mmHg of carbon dioxide above the set point, in ml/min.
         gain: u32 = 2000, in 0, 50000, "ml/min";
         /// Delay between measuring carbon dioxide and adjusting ventilation.
-        delay: Micros = Micros::secs(5), in 0, 119, "";
+        delay: Micros = Micros::secs(5), in 0, 119;
         /// Feedforward control, which increases ventilation as soon as the muscles start working.
-        foresees: bool = true, in 0, 0, "";
+        foresees: bool = true;
     }
 }
 

@@ -23,7 +23,7 @@ crate::config! {
     /// Settings of the lungs.
     pub struct LungsConfig {
         /// Breath holding, which lasts until the brain requests 15 l/min of air.
-        hold: bool = false, in 0, 0, "";
+        hold: bool = false;
         /// Volume of gas left in the lungs after exhaling, in ml.
         volume: u32 = 2400, in 100, 20000, "ml";
     }

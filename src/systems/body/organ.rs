@@ -58,7 +58,7 @@ crate::config! {
     /// Settings of an organ.
     pub struct OrganConfig {
         /// Function of the organ.
-        part: OrganKind = OrganKind::Tissue, in 0, 0, "";
+        part: OrganKind = OrganKind::Tissue;
         /// Oxygen demand, in ml/min.
         oxygen: u32 = 45, in 0, 10000, "ml/min";
         /// Sugar consumption at rest, in mg/min.
@@ -74,7 +74,7 @@ crate::config! {
         /// Target oxygen content of outflowing blood, in ml/l. Below it, the organ widens its vessels.
         aims: u32 = 50, in 1, 200, "ml/l";
         /// Control of blood flow: regulated by oxygen demand, or fixed.
-        opens: FlowControl = FlowControl::AsNeeded, in 0, 0, "";
+        opens: FlowControl = FlowControl::AsNeeded;
         /// gut: Sugar eaten, in g.
         meal: u32 = 0, in 0, 1000, "g";
         /// liver: Initial sugar store, in g.
@@ -84,9 +84,9 @@ crate::config! {
         /// kidney: Volume of blood cleared of urea, in ml/min.
         clears: u32 = 570, in 0, 10000, "ml/min";
         /// kidney: Extra clearance available on demand, as a fraction of the normal clearance; 0 for no reserve.
-        reserve: f64 = 0.4, in 0.0, 4.0, "";
+        reserve: f64 = 0.4, in 0.0, 4.0;
         /// pancreas: Secretion of insulin and glucagon. Without it, blood sugar is unregulated.
-        tells: bool = true, in 0, 0, "";
+        tells: bool = true;
     }
 }
 

@@ -14,9 +14,9 @@ crate::config! {
         /// Mean rate of incoming calls across all phones, per second.
         rate: f64 = 0.4, in 0.0, 1000.0, "1/s";
         /// Time to wait for a paged phone to respond before paging it again.
-        again: Micros = Micros::ms(1500), in 0.1, 60, "";
+        again: Micros = Micros::ms(1500), in 0.1, 60;
         /// Maximum number of paging attempts per incoming call.
-        pages: u32 = 3, in 1, 20, "";
+        pages: u32 = 3, in 1, 20;
     }
 }
 

@@ -31,17 +31,17 @@ crate::config! {
         /// Margin by which a neighboring tower's signal must exceed the serving tower's for a handover, in dB.
         hysteresis: f64 = 3.0, in 0.0, 30.0, "dB";
         /// Time for which the hysteresis margin must be exceeded before the phone sends a measurement report.
-        trigger: Micros = Micros::ms(400), in 0, 10, "";
+        trigger: Micros = Micros::ms(400), in 0, 10;
         /// Standard deviation of shadow fading, in dB; 0 for none.
         shadows: f64 = 3.0, in 0.0, 15.0, "dB";
         /// Mean rate of outgoing calls, per second.
         rate: f64 = 0.04, in 0.0, 10.0, "1/s";
         /// Mean call duration (exponentially distributed).
-        talk: Micros = Micros::secs(15), in 0.1, 3600, "";
+        talk: Micros = Micros::secs(15), in 0.1, 3600;
         /// Interval between signal strength measurements.
-        measures: Micros = Micros::ms(200), in 0.01, 10, "";
+        measures: Micros = Micros::ms(200), in 0.01, 10;
         /// Location updates on entering another tracking area. Without them, the core pages the wrong area.
-        updates: bool = true, in 0, 0, "";
+        updates: bool = true;
     }
 }
 

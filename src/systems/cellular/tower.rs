@@ -28,15 +28,15 @@ crate::config! {
     /// Settings of a tower.
     pub struct TowerConfig {
         /// Number of calls that the tower can carry at once.
-        channels: u32 = 4, in 0, 1000, "";
+        channels: u32 = 4, in 0, 1000;
         /// Number of channels reserved for incoming handovers; 0 for none.
-        guard: u32 = 0, in 0, 1000, "";
+        guard: u32 = 0, in 0, 1000;
         /// Number of towers per tracking area. An idle phone moves within an area without location updates.
-        area: u32 = 2, in 1, 1000, "";
+        area: u32 = 2, in 1, 1000;
         /// Interval between system information broadcasts.
-        beacon: Micros = Micros::ms(500), in 0.01, 10, "";
+        beacon: Micros = Micros::ms(500), in 0.01, 10;
         /// Bug injected into the handover protocol.
-        mistake: TowerBug = TowerBug::None, in 0, 0, "";
+        mistake: TowerBug = TowerBug::None;
     }
 }
 

@@ -12,9 +12,9 @@ crate::config! {
     /// Settings of a chain master.
     pub struct ChainMasterConfig {
         /// The time without a heartbeat after which a server is removed from the chain.
-        patience: Micros = Micros::ms(600), in 0.02, 60.0, "";
+        patience: Micros = Micros::ms(600), in 0.02, 60.0;
         /// The time for which the tail may serve reads without a renewal from the master, capped at 90% of the timeout.
-        lease: Micros = Micros::ms(500), in 0.02, 60.0, "";
+        lease: Micros = Micros::ms(500), in 0.02, 60.0;
     }
 }
 

@@ -16,11 +16,11 @@ crate::config! {
     /// Settings of a chain server.
     pub struct ChainNodeConfig {
         /// The interval between heartbeats to the master.
-        report: Micros = Micros::ms(100), in 0.01, 5.0, "";
+        report: Micros = Micros::ms(100), in 0.01, 5.0;
         /// The time without progress after which the server retransmits updates that the tail has not acknowledged.
-        again: Micros = Micros::ms(300), in 0.01, 60.0, "";
+        again: Micros = Micros::ms(300), in 0.01, 60.0;
         /// The bug injected into the protocol, if any.
-        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None;
     }
 }
 

@@ -24,11 +24,11 @@ crate::choice! {
 crate::config! { /// Load balancer settings.
     pub struct BalancerConfig {
         /// Policy for choosing among the healthy gateways.
-        choice: Policy = Policy::LeastConnections, in 0, 0, "";
+        choice: Policy = Policy::LeastConnections;
         /// Interval between health checks of each gateway.
-        heartbeat: Micros = Micros::ms(250), in 0.02, 10.0, "";
+        heartbeat: Micros = Micros::ms(250), in 0.02, 10.0;
         /// Number of missed heartbeats after which a gateway receives no new clients.
-        missed: u32 = 3, in 1, 20, "";
+        missed: u32 = 3, in 1, 20;
     }
 }
 

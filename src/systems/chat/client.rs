@@ -40,16 +40,16 @@ crate::config! { /// Chat client settings.
         /// Mean number of messages that the user writes per second; 0 disables automatic messages.
         rate: f64 = 0.3, in 0.0, 50.0, "1/s";
         /// Number of conversations. A client joins the one given by its node ID modulo this number.
-        conversations: u32 = 2, in 1, 4096, "";
+        conversations: u32 = 2, in 1, 4096;
         /// Initial time to wait for a response before retrying.
-        timeout: Micros = Micros::ms(500), in 0.02, 60.0, "";
+        timeout: Micros = Micros::ms(500), in 0.02, 60.0;
         /// Maximum delay between retries.
-        cap: Micros = Micros::secs(2), in 0.02, 60.0, "";
+        cap: Micros = Micros::secs(2), in 0.02, 60.0;
         /// Interval between checks for missed messages.
-        sync: Micros = Micros::secs(2), in 0.1, 60.0, "";
+        sync: Micros = Micros::secs(2), in 0.1, 60.0;
         later:
         /// Count of manually sent messages. Increasing it sends one message immediately.
-        extra: u32 = 0, in 0, 1000000, "";
+        extra: u32 = 0, in 0, 1000000;
     }
 }
 

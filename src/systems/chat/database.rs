@@ -19,7 +19,7 @@ crate::config! {
     /// Database settings.
     pub struct DatabaseConfig {
         /// Interval between heartbeats to the view service.
-        ping: Micros = Micros::ms(200), in 0.02, 5.0, "";
+        ping: Micros = Micros::ms(200), in 0.02, 5.0;
     }
 }
 

@@ -13,11 +13,11 @@ use super::{delivery, routing};
 crate::config! { /// Gateway settings.
     pub struct GatewayConfig {
         /// Maximum number of concurrent client sessions.
-        sessions: u32 = 1000, in 1, 10000, "";
+        sessions: u32 = 1000, in 1, 10000;
         /// Interval between requests for the current routes to the senders.
-        refresh: Micros = Micros::secs(2), in 0.1, 60.0, "";
+        refresh: Micros = Micros::secs(2), in 0.1, 60.0;
         /// Time without client traffic after which a session is closed.
-        idle: Micros = Micros::secs(15), in 1.0, 600.0, "";
+        idle: Micros = Micros::secs(15), in 1.0, 600.0;
     }
 }
 

@@ -46,16 +46,16 @@ crate::choice! {
 crate::config! { /// Sender settings.
     pub struct SenderConfig {
         /// Point at which a message is acknowledged; before-store is an injected bug.
-        acknowledge: AckPolicy = AckPolicy::AfterStore, in 0, 0, "";
+        acknowledge: AckPolicy = AckPolicy::AfterStore;
         /// Time for which messages are buffered before they are stored. Applies only with before-store.
-        flush: Micros = Micros::ms(400), in 0.0, 10.0, "";
+        flush: Micros = Micros::ms(400), in 0.0, 10.0;
         /// Time to wait for a reply from storage before retrying.
-        timeout: Micros = Micros::ms(250), in 0.01, 10.0, "";
+        timeout: Micros = Micros::ms(250), in 0.01, 10.0;
         later:
         /// Size of the storage connection pool, with one message per connection at a time; 0 means unlimited.
-        connections: u32 = 0, in 0, 256, "";
+        connections: u32 = 0, in 0, 256;
         /// Condition for returning a connection to the pool; on-reply-only is an injected bug.
-        returns: ReleasePolicy = ReleasePolicy::Always, in 0, 0, "";
+        returns: ReleasePolicy = ReleasePolicy::Always;
     }
 }
 

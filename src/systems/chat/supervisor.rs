@@ -28,11 +28,11 @@ const GRACE_PERIOD: Micros = Micros::ms(500);
 crate::config! { /// Supervisor settings.
     pub struct SupervisorConfig {
         /// Interval between heartbeats to each sender.
-        heartbeat: Micros = Micros::ms(250), in 0.02, 10.0, "";
+        heartbeat: Micros = Micros::ms(250), in 0.02, 10.0;
         /// Number of missed heartbeats after which a sender or database is suspected to have failed.
-        missed: u32 = 3, in 1, 20, "";
+        missed: u32 = 3, in 1, 20;
         /// Automatic replacement of suspected senders.
-        replace: bool = true, in 0, 1, "";
+        replace: bool = true, in 0, 1;
     }
 }
 

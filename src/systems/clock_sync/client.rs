@@ -18,19 +18,19 @@ crate::config! {
     /// Settings of a time client.
     pub struct TimeClientConfig {
         /// Time between polls of the time servers.
-        poll: Micros = Micros::secs(2), in 0.05, 3600.0, "";
+        poll: Micros = Micros::secs(2), in 0.05, 3600.0;
         /// Oscillator drift, in parts per million. Alternate clients run fast and slow.
         drift: u32 = 200, in 0, 1000, "ppm";
         /// Largest clock offset before the first synchronization.
-        off: Micros = Micros::ms(200), in 0.0, 60.0, "";
+        off: Micros = Micros::ms(200), in 0.0, 60.0;
         /// Rule for choosing among a server's recent samples.
-        filter: ClockFilter = ClockFilter::LeastDelay, in 0, 0, "";
+        filter: ClockFilter = ClockFilter::LeastDelay;
         /// Correction for the network delay of a reply, where none is an injected bug.
-        way: DelayCompensation = DelayCompensation::Half, in 0, 0, "";
+        way: DelayCompensation = DelayCompensation::Half;
         /// Method of correcting the clock, where step is an injected bug.
-        corrects: CorrectionMode = CorrectionMode::Slew, in 0, 0, "";
+        corrects: CorrectionMode = CorrectionMode::Slew;
         /// Servers that the client trusts, where first is unsafe if that server can be wrong.
-        believes: ServerSelection = ServerSelection::Majority, in 0, 0, "";
+        believes: ServerSelection = ServerSelection::Majority;
         /// Change in the clock's rate while it slews, in parts per million.
         slew: u32 = 50000, in 1, 500000, "ppm";
         /// Largest drift assumed when computing the error bound, in parts per million.

@@ -9,7 +9,7 @@ crate::config! {
     /// Settings of a clock observer.
     pub struct TimeObserverConfig {
         /// Maximum number of clocks to track. Additional clocks are ignored.
-        watches: u32 = 256, in 0, 4096, "";
+        watches: u32 = 256, in 0, 4096;
     }
 }
 

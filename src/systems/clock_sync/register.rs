@@ -19,7 +19,7 @@ crate::config! {
     /// Settings of a timestamped register.
     pub struct StampedRegisterConfig {
         /// Rule for conflicting writes, where last-write-wins can lose data under clock skew.
-        resolves: ConflictResolution = ConflictResolution::LastWriteWins, in 0, 0, "";
+        resolves: ConflictResolution = ConflictResolution::LastWriteWins;
     }
 }
 

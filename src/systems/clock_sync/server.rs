@@ -9,11 +9,11 @@ crate::config! {
     /// Settings of a time server.
     pub struct TimeServerConfig {
         /// Error bound that the server reports for its own clock.
-        error: Micros = Micros::ms(1), in 0.0, 60.0, "";
+        error: Micros = Micros::ms(1), in 0.0, 60.0;
         /// Extra delay on replies compared with requests, or 0 for symmetric paths.
-        way_back: Micros = Micros::ZERO, in 0.0, 60.0, "";
+        way_back: Micros = Micros::ZERO, in 0.0, 60.0;
         /// Fraction of requests that the server drops, from 0 to 1.
-        loses: f64 = 0.0, in 0.0, 1.0, "";
+        loses: f64 = 0.0, in 0.0, 1.0;
     }
 }
 

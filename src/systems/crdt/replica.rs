@@ -24,13 +24,13 @@ crate::config! {
         /// The mean number of local updates per second; 0 for none.
         rate: f64 = 1.0, in 0.0, 100.0, "1/s";
         /// The number of distinct elements that updates add to and remove from the set.
-        elements: u32 = 6, in 1, 64, "";
+        elements: u32 = 6, in 1, 64;
         /// The interval at which the replica sends its state to a random peer.
-        gossip: Micros = Micros::ms(500), in 0.01, 60.0, "";
+        gossip: Micros = Micros::ms(500), in 0.01, 60.0;
         /// The rule for merging another replica's counter.
-        counting: CounterMerge = CounterMerge::Merge, in 0, 0, "";
+        counting: CounterMerge = CounterMerge::Merge;
         /// The set CRDT, which determines whether a removed element can be added again.
-        removing: SetKind = SetKind::Observed, in 0, 0, "";
+        removing: SetKind = SetKind::Observed;
     }
 }
 

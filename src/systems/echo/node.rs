@@ -10,9 +10,9 @@ use super::protocol::Message::{Ping, Pong};
 crate::config! {
     pub struct EchoConfig {
         /// The time between pings.
-        interval: Micros = Micros::ms(500), in 0.01, 60.0, "";
+        interval: Micros = Micros::ms(500), in 0.01, 60.0;
         /// Added to every reply. Any value but 0 is an injected bug.
-        skew: u32 = 0, in 0, 10, "";
+        skew: u32 = 0, in 0, 10;
     }
 }
 

@@ -12,19 +12,19 @@ crate::config! {
     /// Settings of an election node.
     pub struct ElectorConfig {
         /// Leader election algorithm.
-        algorithm: Algorithm = Algorithm::Bully, in 0, 0, "";
+        algorithm: Algorithm = Algorithm::Bully;
         /// Interval between the leader's heartbeats.
-        beat: Micros = Micros::ms(500), in 0.01, 60.0, "";
+        beat: Micros = Micros::ms(500), in 0.01, 60.0;
         /// Time without a heartbeat after which a follower starts an election.
-        patience: Micros = Micros::ms(1500), in 0.02, 600.0, "";
+        patience: Micros = Micros::ms(1500), in 0.02, 600.0;
         /// Time that a node waits for a reply. A value below the round-trip time can produce several leaders.
-        timeout: Micros = Micros::ms(300), in 0.001, 60.0, "";
+        timeout: Micros = Micros::ms(300), in 0.001, 60.0;
         /// Direction in which messages travel around the ring. The bully algorithm ignores it.
-        direction: Direction = Direction::Onwards, in 0, 0, "";
+        direction: Direction = Direction::Onwards;
         /// Seed for assigning random node IDs. 0 assigns IDs in node order.
-        shuffle: u32 = 0, in 0, 1000000, "";
+        shuffle: u32 = 0, in 0, 1000000;
         /// Injected bug that allows several leaders at once.
-        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None;
     }
 }
 

@@ -49,21 +49,21 @@ crate::config! {
     /// Settings of a general.
     pub struct GeneralConfig {
         /// Number of traitors that the algorithm OM(m) tolerates. It needs at least 3m + 1 generals.
-        m: u32 = 1, in 0, MAX_TRAITORS, "";
+        m: u32 = 1, in 0, MAX_TRAITORS;
         /// Number of message rounds in each battle.
-        rounds: Rounds = Rounds::AsInThePaper, in 0, 0, "";
+        rounds: Rounds = Rounds::AsInThePaper;
         /// Duration of one round. It must exceed the maximum message delay.
-        round: Micros = Micros::ms(500), in 0.001, 600.0, "";
+        round: Micros = Micros::ms(500), in 0.001, 600.0;
         /// Interval between battles. Each battle is one run of the algorithm.
-        every: Micros = Micros::secs(4), in 0.01, 3600.0, "";
+        every: Micros = Micros::secs(4), in 0.01, 3600.0;
         /// Rule that selects the commander of each battle.
-        commander: CommanderPolicy = CommanderPolicy::First, in 0, 0, "";
+        commander: CommanderPolicy = CommanderPolicy::First;
         /// Byzantine fault that makes this general a traitor, regardless of the traitor probability.
-        traitor: bool = false, in 0, 0, "";
+        traitor: bool = false;
         /// Probability that this general is a traitor, from 0 to 1. The random sample is taken at startup.
-        treason: f64 = 0.0, in 0.0, 1.0, "";
+        treason: f64 = 0.0, in 0.0, 1.0;
         /// Behavior of this general while it is a traitor.
-        lies: TraitorStrategy = TraitorStrategy::Splits, in 0, 0, "";
+        lies: TraitorStrategy = TraitorStrategy::Splits;
     }
 }
 

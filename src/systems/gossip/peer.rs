@@ -12,39 +12,39 @@ crate::config! {
     /// The settings of a gossip peer.
     pub struct PeerConfig {
         /// The method of spreading updates.
-        spreading: SpreadMode = SpreadMode::Push, in 0, 0, "";
+        spreading: SpreadMode = SpreadMode::Push;
         /// The duration of one gossip round.
-        round: Micros = Micros::secs(1), in 0.001, 3600, "";
+        round: Micros = Micros::secs(1), in 0.001, 3600;
         /// An initial update, published by the first peer of the group.
-        starts: bool = false, in 0, 0, "";
+        starts: bool = false;
         /// The time at which the initial update is published.
-        start: Micros = Micros::ZERO, in 0, 86400, "";
+        start: Micros = Micros::ZERO, in 0, 86400;
         /// The time at which the first peer deletes the initial item. 0 s means never.
-        ends: Micros = Micros::ZERO, in 0, 86400, "";
+        ends: Micros = Micros::ZERO, in 0, 86400;
         /// The mean time between random writes or deletions at each peer. 0 s disables them.
-        every: Micros = Micros::ZERO, in 0, 86400, "";
+        every: Micros = Micros::ZERO, in 0, 86400;
         /// The number of distinct items that random updates use.
-        items: u32 = 4, in 1, 1000, "";
+        items: u32 = 4, in 1, 1000;
         /// The fraction of random updates that are deletions.
-        deletes: f64 = 0.25, in 0, 1, "";
+        deletes: f64 = 0.25, in 0, 1;
         /// The rule for ending the spread of an update. Stopping can leave peers uninformed unless anti-entropy is on.
-        stop: StopRule = StopRule::Never, in 0, 0, "";
+        stop: StopRule = StopRule::Never;
         /// The number of redundant contacts before a peer stops: exact for counter, the mean for probabilistic.
-        k: u32 = 1, in 1, 100, "";
+        k: u32 = 1, in 1, 100;
         /// Feedback for the stop rule: only contacts that already had the update count. When off (blind), all count.
-        feedback: bool = true, in 0, 0, "";
+        feedback: bool = true;
         /// The time between anti-entropy exchanges with a random neighbor. 0 s disables anti-entropy.
-        exchange: Micros = Micros::ZERO, in 0, 86400, "";
+        exchange: Micros = Micros::ZERO, in 0, 86400;
         /// The representation of a deleted item. The value no-tombstone is an injected bug.
-        deletion: DeletionMode = DeletionMode::Certificate, in 0, 0, "";
+        deletion: DeletionMode = DeletionMode::Certificate;
         /// The lifetime of a tombstone. 0 s means forever. An outage that lasts longer can resurrect deleted items.
-        keeps: Micros = Micros::ZERO, in 0, 86400, "";
+        keeps: Micros = Micros::ZERO, in 0, 86400;
         /// The source of a received update's timestamp. The value receiver is an injected bug.
-        stamping: TimestampSource = TimestampSource::Origin, in 0, 0, "";
+        stamping: TimestampSource = TimestampSource::Origin;
         /// The storage for items. With memory, a crash loses them.
-        keeping: StorageMode = StorageMode::Disk, in 0, 0, "";
+        keeping: StorageMode = StorageMode::Disk;
         /// The time within which an update must reach every peer to satisfy the convergence property.
-        bound: Micros = Micros::secs(30), in 0.001, 86400, "";
+        bound: Micros = Micros::secs(30), in 0.001, 86400;
     }
 }
 

@@ -38,31 +38,31 @@ crate::config! {
     /// Settings of a host.
     pub struct HostConfig {
         /// Role of the host: client, server or DNS server.
-        role: HostRole = HostRole::Client, in 0, 0, "";
+        role: HostRole = HostRole::Client;
         /// client, server: Node number of the DNS server.
-        names: u32 = 0, in 0, 100_000, "";
+        names: u32 = 0, in 0, 100_000;
         /// client, server: Numeric DNS name that a client resolves or a server registers.
-        name: u32 = 1, in 0, 1_000_000, "";
+        name: u32 = 1, in 0, 1_000_000;
         /// client: Start time of the first download.
-        start: Micros = Micros::ZERO, in 0.0, 86_400.0, "";
+        start: Micros = Micros::ZERO, in 0.0, 86_400.0;
         /// client: Length of a stream, in segments. 0 means unlimited.
-        size: u32 = 60, in 0, 1_000_000, "";
+        size: u32 = 60, in 0, 1_000_000;
         /// client: Delay between downloads.
-        pause: Micros = Micros::secs(1), in 0.0, 3600.0, "";
+        pause: Micros = Micros::secs(1), in 0.0, 3600.0;
         /// client: Time without a new segment after which the client abandons the connection.
-        patience: Micros = Micros::secs(10), in 0.1, 3600.0, "";
+        patience: Micros = Micros::secs(10), in 0.1, 3600.0;
         /// client: Handling of duplicate segments.
-        duplicates: DuplicatePolicy = DuplicatePolicy::Drop, in 0, 0, "";
+        duplicates: DuplicatePolicy = DuplicatePolicy::Drop;
         /// server: Congestion control algorithm.
-        congestion: CongestionControl = CongestionControl::Reno, in 0, 0, "";
+        congestion: CongestionControl = CongestionControl::Reno;
         /// server: Receive window: the maximum number of unacknowledged segments.
-        window: u32 = 64, in 1, 1_000, "";
+        window: u32 = 64, in 1, 1_000;
         /// server: Minimum retransmission timeout (RTO).
-        least: Micros = Micros::secs(1), in 0.001, 60.0, "";
+        least: Micros = Micros::secs(1), in 0.001, 60.0;
         /// dns: Time for which a client may cache an answer. 0 disables caching.
-        keeps: Micros = Micros::secs(5), in 0.0, 86_400.0, "";
+        keeps: Micros = Micros::secs(5), in 0.0, 86_400.0;
         /// Initial time to live (TTL) of a packet, in router hops.
-        ttl: u32 = 64, in 1, 255, "";
+        ttl: u32 = 64, in 1, 255;
     }
 }
 

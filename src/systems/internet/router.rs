@@ -28,17 +28,17 @@ crate::config! {
     /// Settings of a router.
     pub struct RouterConfig {
         /// Routing protocol.
-        routing: RoutingProtocol = RoutingProtocol::DistanceVector, in 0, 0, "";
+        routing: RoutingProtocol = RoutingProtocol::DistanceVector;
         /// distance-vector: Time between full updates. A route expires after 6 intervals without a refresh.
-        update: Micros = Micros::secs(1), in 0.1, 60.0, "";
+        update: Micros = Micros::secs(1), in 0.1, 60.0;
         /// distance-vector: Loop prevention: how a route is advertised back to its next hop.
-        horizon: SplitHorizon = SplitHorizon::Poisoned, in 0, 0, "";
+        horizon: SplitHorizon = SplitHorizon::Poisoned;
         /// distance-vector: Cost that means unreachable (16 in RIP). A large value prolongs counting to infinity.
-        infinity: u32 = 16, in 2, 1_000_000, "";
+        infinity: u32 = 16, in 2, 1_000_000;
         /// distance-vector: Triggered updates: changed routes are advertised without waiting for the next full update.
-        triggered: bool = true, in 0, 0, "";
+        triggered: bool = true;
         /// link-state: Time between hello messages. A neighbor is declared down after 4 missed hellos.
-        hello: Micros = Micros::ms(500), in 0.05, 60.0, "";
+        hello: Micros = Micros::ms(500), in 0.05, 60.0;
     }
 }
 

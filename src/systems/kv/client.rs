@@ -64,26 +64,26 @@ crate::config! {
         /// The mean number of operations started per second while no operation is in flight; 0 for none.
         rate: f64 = 5.0, in 0.0, 1000.0, "1/s";
         /// The number of distinct keys.
-        keys: u32 = 3, in 1, 65536, "";
+        keys: u32 = 3, in 1, 65536;
         /// The fraction of operations that are reads, from 0 to 1.
-        reads: f64 = 0.5, in 0.0, 1.0, "";
+        reads: f64 = 0.5, in 0.0, 1.0;
         /// The fraction of non-read operations that are compare-and-set, from 0 to 1.
-        compares: f64 = 0.3, in 0.0, 1.0, "";
+        compares: f64 = 0.3, in 0.0, 1.0;
         /// The policy for choosing the server that receives an operation's first attempt.
-        asks: RoutingPolicy = RoutingPolicy::First, in 0, 0, "";
+        asks: RoutingPolicy = RoutingPolicy::First;
         /// The time the client waits for a response to each attempt.
-        timeout: Micros = Micros::ms(500), in 0.001, 600.0, "";
+        timeout: Micros = Micros::ms(500), in 0.001, 600.0;
         /// The maximum number of attempts per operation. A retry follows a redirect or tries another server.
-        attempts: u32 = 1, in 1, 1000, "";
+        attempts: u32 = 1, in 1, 1000;
         /// The delay before a retry when a server rejects a request without a redirect.
-        pause: Micros = Micros::ms(50), in 0.001, 60.0, "";
+        pause: Micros = Micros::ms(50), in 0.001, 60.0;
         later:
         /// The fraction of increments among operations that are neither reads nor compare-and-set, from 0 to 1.
-        adds: f64 = 0.0, in 0.0, 1.0, "";
+        adds: f64 = 0.0, in 0.0, 1.0;
         /// The fraction of writes that are followed by a read of the same key, to test read-your-writes.
-        rereads: f64 = 0.0, in 0.0, 1.0, "";
+        rereads: f64 = 0.0, in 0.0, 1.0;
         /// The delay between a write's acknowledgment and the read that follows it.
-        reread_after: Micros = Micros(0), in 0.0, 600.0, "";
+        reread_after: Micros = Micros(0), in 0.0, 600.0;
     }
 }
 

@@ -30,7 +30,7 @@ crate::config! {
     /// Settings of a key-value store.
     pub struct KvStoreConfig {
         /// The point at which the store acknowledges a write.
-        answer: AckPolicy = AckPolicy::AfterDisk, in 0, 0, "";
+        answer: AckPolicy = AckPolicy::AfterDisk;
     }
 }
 

@@ -9,7 +9,7 @@ crate::config! {
     /// Settings of a versioned store.
     pub struct VersionedStoreConfig {
         /// Rejection of writes based on an outdated version. Without it, concurrent writers cause lost updates.
-        checks: bool = true, in 0, 0, "";
+        checks: bool = true;
     }
 }
 

@@ -14,21 +14,21 @@ crate::config! {
     /// Settings of an optimistic writer.
     pub struct WriterConfig {
         /// The number of rows. Each update picks one uniformly at random.
-        rows: u32 = 1, in 1, 1000000, "";
+        rows: u32 = 1, in 1, 1000000;
         /// The number of updates to perform in sequence; 0 for no limit.
-        updates: u32 = 1, in 0, 1000000000, "";
+        updates: u32 = 1, in 0, 1000000000;
         /// The simulation time at which the first update starts.
-        start: Micros = Micros::ZERO, in 0, 86400, "";
+        start: Micros = Micros::ZERO, in 0, 86400;
         /// The delay between a successful write and the next update.
-        think: Micros = Micros::ZERO, in 0, 86400, "";
+        think: Micros = Micros::ZERO, in 0, 86400;
         /// The time the writer waits for a response before retrying; 0 waits forever.
-        timeout: Micros = Micros::ZERO, in 0, 86400, "";
+        timeout: Micros = Micros::ZERO, in 0, 86400;
         /// The backoff and jitter strategy for retries after a conflict.
-        backoff: Jitter = Jitter::Full, in 0, 0, "";
+        backoff: Jitter = Jitter::Full;
         /// The initial backoff, which doubles with each conflict.
-        base: Micros = Micros::ms(5), in 0, 3600, "";
+        base: Micros = Micros::ms(5), in 0, 3600;
         /// The upper limit on the backoff.
-        cap: Micros = Micros::secs(2), in 0, 86400, "";
+        cap: Micros = Micros::secs(2), in 0, 86400;
     }
 }
 

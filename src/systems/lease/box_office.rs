@@ -13,7 +13,7 @@ crate::config! {
     /// Settings of a box office.
     pub struct BoxOfficeConfig {
         /// Rejection of requests with stale fencing tokens. Turning it off is an injected bug.
-        fencing: bool = true, in 0, 0, "";
+        fencing: bool = true;
     }
 }
 

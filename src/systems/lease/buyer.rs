@@ -24,13 +24,13 @@ crate::config! {
         /// Mean rate of purchase attempts per second while the buyer is idle, or 0 for none.
         rate: f64 = 0.5, in 0.0, 1000.0, "1/s";
         /// Protection against concurrent purchases. A lease alone is unsafe, and none is an injected bug.
-        guard: Guard = Guard::FencingToken, in 0, 0, "";
+        guard: Guard = Guard::FencingToken;
         /// Time spent working between reading the ticket number and buying the ticket.
-        think: Micros = Micros::ms(400), in 0.0, 600.0, "";
+        think: Micros = Micros::ms(400), in 0.0, 600.0;
         /// Point at which the buyer checks its lease against its own clock.
-        looks: ExpiryCheck = ExpiryCheck::BeforeWork, in 0, 0, "";
+        looks: ExpiryCheck = ExpiryCheck::BeforeWork;
         /// Time to wait for a reply before retrying a lease request or abandoning a purchase.
-        timeout: Micros = Micros::secs(1), in 0.001, 600.0, "";
+        timeout: Micros = Micros::secs(1), in 0.001, 600.0;
     }
 }
 

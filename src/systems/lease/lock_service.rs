@@ -10,11 +10,11 @@ crate::config! {
     /// Settings of a lock service.
     pub struct LockServiceConfig {
         /// Time after which a lease expires.
-        term: Micros = Micros::secs(2), in 0.001, 3600.0, "";
+        term: Micros = Micros::secs(2), in 0.001, 3600.0;
         /// Largest clock drift to allow for, in parts per million. 0 is unsafe if any clock drifts.
         drift: u32 = 2000, in 0, 900000, "ppm";
         /// Location of the last fencing token issued, where memory is an injected bug.
-        tokens: TokenStorage = TokenStorage::Disk, in 0, 0, "";
+        tokens: TokenStorage = TokenStorage::Disk;
     }
 }
 

@@ -18,15 +18,15 @@ crate::config! {
     /// The settings of a log broker.
     pub struct LogBrokerConfig {
         /// The total number of partitions across all brokers.
-        partitions: u32 = 6, in 1, 64, "";
+        partitions: u32 = 6, in 1, 64;
         /// The time for which records are kept, whether or not they were consumed. 0 s means forever.
-        keeps: Micros = Micros::secs(60), in 0, 86400, "";
+        keeps: Micros = Micros::secs(60), in 0, 86400;
         /// The time without a heartbeat after which a consumer is removed from the group.
-        session: Micros = Micros::ms(2_000), in 0.1, 600, "";
+        session: Micros = Micros::ms(2_000), in 0.1, 600;
         /// The maximum time that a rebalance waits for consumers to rejoin. An empty group waits at most 3 s.
-        gather: Micros = Micros::ms(1_000), in 0.05, 600, "";
+        gather: Micros = Micros::ms(1_000), in 0.05, 600;
         /// Rejection of offset commits from older generations. Turning it off is an injected bug.
-        fence: bool = true, in 0, 0, "";
+        fence: bool = true;
     }
 }
 

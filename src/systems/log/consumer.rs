@@ -12,15 +12,15 @@ crate::config! {
     /// The settings of a log consumer.
     pub struct LogConsumerConfig {
         /// The point at which offsets are committed. With before-processing, a crash can skip records.
-        commits: CommitPolicy = CommitPolicy::After, in 0, 0, "";
+        commits: CommitPolicy = CommitPolicy::After;
         /// The maximum number of records per fetch.
-        most: u32 = 8, in 1, 1000, "";
+        most: u32 = 8, in 1, 1000;
         /// The processing time per record.
-        work: Micros = Micros::ms(100), in 0, 60, "";
+        work: Micros = Micros::ms(100), in 0, 60;
         /// The delay before fetching again when all assigned partitions are empty.
-        poll: Micros = Micros::ms(100), in 0.001, 60, "";
+        poll: Micros = Micros::ms(100), in 0.001, 60;
         /// The time between heartbeats to the group coordinator.
-        heartbeat: Micros = Micros::ms(500), in 0.01, 60, "";
+        heartbeat: Micros = Micros::ms(500), in 0.01, 60;
     }
 }
 

@@ -20,11 +20,11 @@ crate::config! {
         /// The mean number of records produced per second.
         rate: f64 = 5.0, in 0.0, 500.0, "1/s";
         /// The number of distinct record keys.
-        keys: u32 = 60, in 1, 1000000, "";
+        keys: u32 = 60, in 1, 1000000;
         /// Sequence numbers that let brokers discard retried records. When off, a retry can append a duplicate.
-        idempotent: bool = true, in 0, 0, "";
+        idempotent: bool = true;
         /// The time to wait for a broker's reply before retrying.
-        patience: Micros = Micros::ms(300), in 0.01, 60, "";
+        patience: Micros = Micros::ms(300), in 0.01, 60;
     }
 }
 

@@ -29,9 +29,9 @@ crate::config! {
     /// The settings of a partitioned log.
     pub struct TopicConfig {
         /// The number of partitions, at least one per broker. Workers of a group beyond this number are idle.
-        partitions: u32 = 6, in 1, MAX_PARTITIONS, "";
+        partitions: u32 = 6, in 1, MAX_PARTITIONS;
         /// The time without a heartbeat after which a worker's partitions go to the others.
-        session_timeout: Micros = Micros::secs(3), in 1, 600, "";
+        session_timeout: Micros = Micros::secs(3), in 1, 600;
     }
 }
 

@@ -21,13 +21,13 @@ crate::config! {
     /// Settings of an auditor.
     pub struct AuditorConfig {
         /// Time between snapshots, or 0 for no snapshots.
-        every: Micros = Micros::secs(5), in 0.0, 3600.0, "";
+        every: Micros = Micros::secs(5), in 0.0, 3600.0;
         /// Snapshot algorithm, of which only chandy-lamport is correct.
-        method: SnapshotMethod = SnapshotMethod::Markers, in 0, 0, "";
+        method: SnapshotMethod = SnapshotMethod::Markers;
         /// Time by which a wall-clock snapshot is announced in advance.
-        notice: Micros = Micros::secs(2), in 0.0, 3600.0, "";
+        notice: Micros = Micros::secs(2), in 0.0, 3600.0;
         /// Timestamp used to order events from different branches, where wall-clock is an injected bug.
-        compares: EventOrdering = EventOrdering::Lamport, in 0, 0, "";
+        compares: EventOrdering = EventOrdering::Lamport;
     }
 }
 

@@ -17,19 +17,19 @@ crate::config! {
     /// Settings of a bank branch.
     pub struct BranchConfig {
         /// Initial balance, in coins.
-        opens: u32 = 1000, in 0, 1000000, "";
+        opens: u32 = 1000, in 0, 1000000;
         /// Mean number of transfers sent per second, or 0 for none.
         rate: f64 = 1.0, in 0.0, 1000.0, "1/s";
         /// Largest transfer, in coins. Amounts are uniformly distributed from 1 to this value.
-        most: u32 = 100, in 1, 1000000, "";
+        most: u32 = 100, in 1, 1000000;
         /// Rule for updating the logical clocks on receipt, where ignore-timestamp is an injected bug.
-        receipt: ReceiveRule = ReceiveRule::Maximum, in 0, 0, "";
+        receipt: ReceiveRule = ReceiveRule::Maximum;
         /// Delivery order on each incoming channel, where unordered is an injected bug.
-        channels: ChannelOrder = ChannelOrder::InOrder, in 0, 0, "";
+        channels: ChannelOrder = ChannelOrder::InOrder;
         /// Time to wait for an acknowledgment before retransmitting.
-        again: Micros = Micros::secs(2), in 0.01, 600.0, "";
+        again: Micros = Micros::secs(2), in 0.01, 600.0;
         /// Time between reports of new log entries to the auditors.
-        page: Micros = Micros::ms(500), in 0.01, 60.0, "";
+        page: Micros = Micros::ms(500), in 0.01, 60.0;
     }
 }
 

@@ -48,45 +48,45 @@ crate::config! {
     /// The settings of a group member.
     pub struct MemberConfig {
         /// The failure detection algorithm.
-        detector: DetectorKind = DetectorKind::Swim, in 0, 0, "";
+        detector: DetectorKind = DetectorKind::Swim;
         /// The time between probes or heartbeats.
-        period: Micros = Micros::ms(500), in 0.01, 600, "";
+        period: Micros = Micros::ms(500), in 0.01, 600;
         /// The time to wait for an ack before starting indirect probes (SWIM only).
-        timeout: Micros = Micros::ms(150), in 0.001, 600, "";
+        timeout: Micros = Micros::ms(150), in 0.001, 600;
         /// The number of indirect probes, k (SWIM only). With 0, one cut link can cause a false positive.
-        indirect: u32 = 3, in 0, 16, "";
+        indirect: u32 = 3, in 0, 16;
         /// The order in which probe targets are chosen (SWIM only).
-        order: ProbeOrder = ProbeOrder::RoundRobin, in 0, 0, "";
+        order: ProbeOrder = ProbeOrder::RoundRobin;
         /// The reaction to a failed probe (SWIM only).
-        suspicion: SuspicionPolicy = SuspicionPolicy::Suspect, in 0, 0, "";
+        suspicion: SuspicionPolicy = SuspicionPolicy::Suspect;
         /// The suspicion timeout, in multiples of ⌈log₂(n + 1)⌉ periods (SWIM only).
-        patience: u32 = 3, in 1, 100, "";
+        patience: u32 = 3, in 1, 100;
         /// The number of times each update is piggybacked, λ, in multiples of ⌈log₂(n + 1)⌉ (SWIM only).
-        lambda: u32 = 3, in 1, 100, "";
+        lambda: u32 = 3, in 1, 100;
         /// The maximum number of updates piggybacked on one message (SWIM only).
-        piggyback: u32 = 6, in 1, 64, "";
+        piggyback: u32 = 6, in 1, 64;
         /// The rule for refuting a suspicion (SWIM only). All values except by-suspect are injected bugs.
-        raising: RefutationRule = RefutationRule::Owner, in 0, 0, "";
+        raising: RefutationRule = RefutationRule::Owner;
         /// The mean time between attempts to contact a member declared failed (SWIM only). 0 s disables them.
-        reconnect: Micros = Micros::secs(10), in 0, 3600, "";
+        reconnect: Micros = Micros::secs(10), in 0, 3600;
         /// The number of periods without a heartbeat after which a peer is declared failed (heartbeats only).
-        missed: u32 = 4, in 1, 1000, "";
+        missed: u32 = 4, in 1, 1000;
         /// The φ at which a peer is declared failed (phi only). 8 means an estimated error probability of 10⁻⁸.
-        threshold: f64 = 8.0, in 0.1, 100.0, "";
+        threshold: f64 = 8.0, in 0.1, 100.0;
         /// The number of recent heartbeat intervals used to estimate their distribution (phi only).
-        window: u32 = 100, in 2, 1000, "";
+        window: u32 = 100, in 2, 1000;
         /// The lower bound on the estimated standard deviation of heartbeat intervals (phi only).
-        deviation: Micros = Micros::ms(20), in 0, 60, "";
+        deviation: Micros = Micros::ms(20), in 0, 60;
         /// The source of the initial membership list.
-        start: InitialList = InitialList::Wired, in 0, 0, "";
+        start: InitialList = InitialList::Wired;
         /// The alignment of protocol periods across members.
-        phase: Phase = Phase::Spread, in 0, 0, "";
+        phase: Phase = Phase::Spread;
         /// Participation in the group. Turning it off makes the member leave gracefully.
-        member: bool = true, in 0, 0, "";
+        member: bool = true;
         /// The outage length below which declaring a peer failed violates the membership property.
-        forgives: Micros = Micros::secs(1), in 0, 3600, "";
+        forgives: Micros = Micros::secs(1), in 0, 3600;
         /// The time within which all members must learn of a crash or a live peer to satisfy the membership property.
-        detects: Micros = Micros::secs(30), in 0.1, 3600, "";
+        detects: Micros = Micros::secs(30), in 0.1, 3600;
     }
 }
 

@@ -20,27 +20,27 @@ crate::config! {
         /// The mean number of local writes and deletes per second; 0 for none.
         rate: f64 = 0.0, in 0.0, 1000.0, "1/s";
         /// The number of distinct keys.
-        keys: u32 = 256, in 1, 4096, "";
+        keys: u32 = 256, in 1, 4096;
         /// The fraction of writes that are deletes, from 0 to 1.
-        deletes: f64 = 0.1, in 0.0, 1.0, "";
+        deletes: f64 = 0.1, in 0.0, 1.0;
         /// The number of leaves in the Merkle tree, rounded up to a power of 2.
-        leaves: u32 = 64, in 1, 4096, "";
+        leaves: u32 = 64, in 1, 4096;
         /// The interval between anti-entropy comparisons with a peer; 0 disables them.
-        every: Micros = Micros::ms(500), in 0, 3600, "";
+        every: Micros = Micros::ms(500), in 0, 3600;
         /// The interval at which the tree is rebuilt from the stored data; 0 disables scrubbing.
-        scrub: Micros = Micros::secs(2), in 0, 3600, "";
+        scrub: Micros = Micros::secs(2), in 0, 3600;
         /// The method by which two replicas find their differences.
-        compares: ComparisonMethod = ComparisonMethod::Tree, in 0, 0, "";
+        compares: ComparisonMethod = ComparisonMethod::Tree;
         /// The input to a leaf's hash.
-        hashes: LeafHashInput = LeafHashInput::Versions, in 0, 0, "";
+        hashes: LeafHashInput = LeafHashInput::Versions;
         /// The point at which the Merkle tree is updated.
-        upkeep: TreeUpdatePolicy = TreeUpdatePolicy::Always, in 0, 0, "";
+        upkeep: TreeUpdatePolicy = TreeUpdatePolicy::Always;
         /// The time for which tombstones are kept; 0 keeps them forever. A longer outage can resurrect deleted keys.
-        keeps: Micros = Micros::secs(60), in 0, 86400, "";
+        keeps: Micros = Micros::secs(60), in 0, 86400;
         /// The mean number of keys per second that the disk silently loses; 0 for none.
         rots: f64 = 0.0, in 0.0, 100.0, "1/s";
         /// The time within which an update must reach every reachable replica. Only the property check uses it.
-        bound: Micros = Micros::secs(30), in 0.001, 86400, "";
+        bound: Micros = Micros::secs(30), in 0.001, 86400;
     }
 }
 

@@ -17,9 +17,9 @@ crate::config! {
     /// Settings of a player.
     pub struct PlayerConfig {
         /// Mean time before the player picks a new destination.
-        roams: Micros = Micros::secs(8), in 0.1, 86400, "";
+        roams: Micros = Micros::secs(8), in 0.1, 86400;
         /// Fraction of players who gather at the center of the world.
-        crowd: f64 = 0.0, in 0.0, 1.0, "";
+        crowd: f64 = 0.0, in 0.0, 1.0;
         /// Mean rate at which the player gives an item to another player, per second; 0 disables trades.
         gives: f64 = 0.1, in 0.0, 100.0, "1/s";
     }

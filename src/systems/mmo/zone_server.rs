@@ -18,29 +18,29 @@ crate::config! {
     /// Settings of a zone server.
     pub struct ZoneServerConfig {
         /// Tick interval, which is also the time budget of one tick.
-        tick: Micros = Micros::ms(250), in 0.01, 10, "";
+        tick: Micros = Micros::ms(250), in 0.01, 10;
         /// Time to send one player's position to one other player.
-        cost: Micros = Micros(300), in 0, 1, "";
+        cost: Micros = Micros(300), in 0, 1;
         /// Number of zones in the world. Zones are assigned to servers in order, and the remaining servers are spares.
-        stripes: u32 = 3, in 1, 64, "";
+        stripes: u32 = 3, in 1, 64;
         /// Interest management policy, which selects the positions that each player receives.
-        interest: InterestPolicy = InterestPolicy::Near, in 0, 0, "";
+        interest: InterestPolicy = InterestPolicy::Near;
         /// Radius of a player's area of interest, in meters.
-        reach: u32 = 250, in 0, 10000, "";
+        reach: u32 = 250, in 0, 10000;
         /// Maximum number of positions that a player receives per tick under the nearest policy.
-        most: u32 = 8, in 0, 1000, "";
+        most: u32 = 8, in 0, 1000;
         /// Movement speed of the players, in m/s.
         pace: u32 = 120, in 0, 10000, "m/s";
         /// Retention of a departing player until the target accepts. Without it, a lost Offer loses the player.
-        confirm: bool = true, in 0, 0, "";
+        confirm: bool = true;
         /// Rejection of offers with an old handover number. Without it, a stale Offer duplicates the player.
-        fencing: bool = true, in 0, 0, "";
+        fencing: bool = true;
         /// Time at which a trade is written to disk: immediately or with the next snapshot.
-        gifts: TradePersistence = TradePersistence::AtOnce, in 0, 0, "";
+        gifts: TradePersistence = TradePersistence::AtOnce;
         /// Interval between snapshots of the players' positions.
-        snapshot: Micros = Micros::secs(5), in 0.1, 3600, "";
+        snapshot: Micros = Micros::secs(5), in 0.1, 3600;
         /// Time to wait for Accept before retransmitting an Offer.
-        again: Micros = Micros::ms(800), in 0.01, 60, "";
+        again: Micros = Micros::ms(800), in 0.01, 60;
     }
 }
 

@@ -47,19 +47,19 @@ crate::config! {
     /// Deployer settings.
     pub struct DeployerConfig {
         /// Version to run. Changing it back to old triggers a rollback.
-        wants: TargetVersion = TargetVersion::Old, in 0, 0, "";
+        wants: TargetVersion = TargetVersion::Old;
         /// Strategy for replacing old servers with new ones.
-        strategy: RolloutStrategy = RolloutStrategy::Canary, in 0, 0, "";
+        strategy: RolloutStrategy = RolloutStrategy::Canary;
         /// Automatic rollback when the new version exceeds the maximum error rate.
-        rollback: bool = true, in 0, 0, "";
+        rollback: bool = true;
         /// Highest acceptable fraction of failed requests in the new version; 0 tolerates no errors.
-        limit: f64 = 0.1, in 0.0, 1.0, "";
+        limit: f64 = 0.1, in 0.0, 1.0;
         /// Number of requests that the new version must handle before its error rate is evaluated.
-        enough: u32 = 20, in 1, 1000000, "";
+        enough: u32 = 20, in 1, 1000000;
         /// Minimum time to observe the new version before the next rollout step; 0 waits only for the minimum requests.
-        watch: Micros = Micros::secs(5), in 0, 86400, "";
+        watch: Micros = Micros::secs(5), in 0, 86400;
         /// Interval between metric scrapes and rollout decisions.
-        every: Micros = Micros::ms(500), in 0.01, 3600, "";
+        every: Micros = Micros::ms(500), in 0.01, 3600;
     }
 }
 

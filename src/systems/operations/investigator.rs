@@ -44,15 +44,15 @@ crate::config! {
     /// Investigator settings.
     pub struct InvestigatorConfig {
         /// Telemetry used to choose the next service to inspect.
-        tools: TelemetrySource = TelemetrySource::Nothing, in 0, 0, "";
+        tools: TelemetrySource = TelemetrySource::Nothing;
         /// Fraction of requests that are traced, from 0 (none) to 1 (all).
-        sampled: f64 = 0.1, in 0.0, 1.0, "";
+        sampled: f64 = 0.1, in 0.0, 1.0;
         /// Time needed to inspect one service.
-        look: Micros = Micros::secs(5), in 0.01, 86400, "";
+        look: Micros = Micros::secs(5), in 0.01, 86400;
         /// Inspection of a suspect before it is blamed. When off, a healthy service may be blamed.
-        verify: bool = true, in 0, 0, "";
+        verify: bool = true;
         /// Interval between metric scrapes and evaluations.
-        every: Micros = Micros::secs(1), in 0.01, 3600, "";
+        every: Micros = Micros::secs(1), in 0.01, 3600;
     }
 }
 

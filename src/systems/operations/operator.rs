@@ -45,20 +45,20 @@ crate::config! {
     /// Operator settings.
     pub struct OperatorConfig {
         /// Method for checking the health of senders; health-check alone misses gray failures.
-        watch: HealthCheckMethod = HealthCheckMethod::Probes, in 0, 0, "";
+        watch: HealthCheckMethod = HealthCheckMethod::Probes;
         /// Interval between checks of each sender, which is also the probe timeout.
-        every: Micros = Micros::secs(1), in 0.1, 60.0, "";
+        every: Micros = Micros::secs(1), in 0.1, 60.0;
         /// Number of consecutive failed probes or health checks after which a sender is replaced.
-        missed: u32 = 3, in 1, 20, "";
+        missed: u32 = 3, in 1, 20;
         /// Draining of a replaced sender before it is terminated. When off, its requests in flight are dropped.
-        drain: bool = true, in 0, 0, "";
+        drain: bool = true;
         /// Maximum time to wait for a sender to drain.
-        patience: Micros = Micros::secs(3), in 0.1, 600.0, "";
+        patience: Micros = Micros::secs(3), in 0.1, 600.0;
         /// Diagnosis of a failed sender’s log, followed by a rollout of the fixed version, which is the group after
         /// the senders’ group. When off, replacements keep the bug.
-        fix: bool = false, in 0, 0, "";
+        fix: bool = false;
         /// Time to build the fixed version once the root cause is known.
-        build: Micros = Micros::secs(4), in 0.1, 86400.0, "";
+        build: Micros = Micros::secs(4), in 0.1, 86400.0;
     }
 }
 

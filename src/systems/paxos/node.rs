@@ -16,17 +16,17 @@ crate::config! {
     /// Settings of a Paxos node.
     pub struct PaxosNodeConfig {
         /// Nodes that propose values: every node (basic Paxos) or only the leader (Multi-Paxos).
-        proposes: ProposerMode = ProposerMode::One, in 0, 0, "";
+        proposes: ProposerMode = ProposerMode::One;
         /// Interval between this node's heartbeats.
-        beat: Micros = Micros::ms(100), in 0.01, 60.0, "";
+        beat: Micros = Micros::ms(100), in 0.01, 60.0;
         /// Time without a heartbeat after which a node is suspected and the next node takes over as leader.
-        patience: Micros = Micros::ms(400), in 0.02, 60.0, "";
+        patience: Micros = Micros::ms(400), in 0.02, 60.0;
         /// Maximum random delay before a rejected proposer retries with a higher ballot. 0 retries immediately.
-        backoff: Micros = Micros::ms(200), in 0.0, 10.0, "";
+        backoff: Micros = Micros::ms(200), in 0.0, 10.0;
         /// Time that a proposer waits for replies before it retransmits Prepare or Accept.
-        timeout: Micros = Micros::ms(300), in 0.01, 60.0, "";
+        timeout: Micros = Micros::ms(300), in 0.01, 60.0;
         /// Injected bug that disables one of the safety rules of Paxos.
-        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None;
     }
 }
 

@@ -19,17 +19,17 @@ crate::config! {
         /// Mean number of operations started per second while no request is pending. 0 sends no requests.
         rate: f64 = 1.0, in 0.0, 1000.0, "1/s";
         /// Number of distinct keys.
-        keys: u32 = 3, in 1, 65536, "";
+        keys: u32 = 3, in 1, 65536;
         /// Fraction of operations that are reads, from 0 to 1.
-        reads: f64 = 0.5, in 0.0, 1.0, "";
+        reads: f64 = 0.5, in 0.0, 1.0;
         /// Fraction of the remaining operations that are compare-and-set, from 0 to 1.
-        compares: f64 = 0.3, in 0.0, 1.0, "";
+        compares: f64 = 0.3, in 0.0, 1.0;
         /// Number of Byzantine replicas to tolerate. It should match the replicas' f.
-        f: u32 = 1, in 0, 20, "";
+        f: u32 = 1, in 0, 20;
         /// Number of matching replies that the client requires before it accepts a result.
-        believes: ReplyQuorum = ReplyQuorum::Enough, in 0, 0, "";
+        believes: ReplyQuorum = ReplyQuorum::Enough;
         /// Time that the client waits for a result before each retransmission to all replicas.
-        timeout: Micros = Micros::secs(1), in 0.01, 600.0, "";
+        timeout: Micros = Micros::secs(1), in 0.01, 600.0;
     }
 }
 

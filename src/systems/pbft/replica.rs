@@ -19,15 +19,15 @@ crate::config! {
     /// Settings of a PBFT replica.
     pub struct PbftReplicaConfig {
         /// Number of Byzantine replicas to tolerate. The group needs at least 3f + 1 replicas.
-        f: u32 = 1, in 0, 20, "";
+        f: u32 = 1, in 0, 20;
         /// Number of requests between checkpoints. The high watermark is two intervals above the low watermark.
-        checkpoint: u32 = 8, in 1, 1000, "";
+        checkpoint: u32 = 8, in 1, 1000;
         /// Time that a backup waits for a request to execute before it starts a view change.
-        patience: Micros = Micros::ms(1500), in 0.01, 600.0, "";
+        patience: Micros = Micros::ms(1500), in 0.01, 600.0;
         /// Byzantine behavior of this replica.
-        lies: ByzantineBehavior = ByzantineBehavior::None, in 0, 0, "";
+        lies: ByzantineBehavior = ByzantineBehavior::None;
         /// Injected bug that weakens the protocol.
-        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None;
     }
 }
 

@@ -43,13 +43,13 @@ crate::config! {
     /// Settings of a primary-backup replica.
     pub struct KvReplicaConfig {
         /// The mechanism that stops a replaced primary from serving.
-        fencing: Fencing = Fencing::Lease, in 0, 0, "";
+        fencing: Fencing = Fencing::Lease;
         /// The point at which the primary acknowledges a write to the client.
-        answers: AckPolicy = AckPolicy::Backed, in 0, 0, "";
+        answers: AckPolicy = AckPolicy::Backed;
         /// The interval between heartbeats to the view manager.
-        report: Micros = Micros::ms(150), in 0.01, 5.0, "";
+        report: Micros = Micros::ms(150), in 0.01, 5.0;
         /// The retransmission policy for writes that the primary sends to backups.
-        forwards: RetransmitPolicy = RetransmitPolicy::Confirmed, in 0, 0, "";
+        forwards: RetransmitPolicy = RetransmitPolicy::Confirmed;
     }
 }
 

@@ -12,13 +12,13 @@ crate::config! {
     /// Settings of a view manager.
     pub struct ViewManagerConfig {
         /// The replication mode, which sets how many backups must store a write before it is acknowledged.
-        acknowledge: ReplicationMode = ReplicationMode::All, in 0, 0, "";
+        acknowledge: ReplicationMode = ReplicationMode::All;
         /// The number of backups that must store a write in semi-synchronous mode.
-        some: u32 = 1, in 1, 16, "";
+        some: u32 = 1, in 1, 16;
         /// The time without a heartbeat after which a replica is declared failed.
-        patience: Micros = Micros::ms(600), in 0.02, 60.0, "";
+        patience: Micros = Micros::ms(600), in 0.02, 60.0;
         /// The time for which the primary may serve without a renewal from the view manager.
-        lease: Micros = Micros::ms(500), in 0.02, 60.0, "";
+        lease: Micros = Micros::ms(500), in 0.02, 60.0;
     }
 }
 

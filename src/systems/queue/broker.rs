@@ -15,15 +15,15 @@ crate::config! {
     /// The settings of a message queue.
     pub struct QueueConfig {
         /// The time for which a delivered message is hidden from other consumers.
-        visibility: Micros = Micros::secs(5), in 0.01, 43200, "";
+        visibility: Micros = Micros::secs(5), in 0.01, 43200;
         /// The number of failed deliveries after which a message moves to the dead-letter queue. 0 means no limit.
-        max_receives: u32 = 0, in 0, 1000, "";
+        max_receives: u32 = 0, in 0, 1000;
         /// The delivery guarantee, which determines when a message is deleted.
-        deletes: DeliveryMode = DeliveryMode::WhenDone, in 0, 0, "";
+        deletes: DeliveryMode = DeliveryMode::WhenDone;
         /// The point at which a message is acknowledged to its producer. The value before-disk is an injected bug.
-        answers: AckPolicy = AckPolicy::AfterDisk, in 0, 0, "";
+        answers: AckPolicy = AckPolicy::AfterDisk;
         /// The maximum number of stored messages. A full queue rejects new ones.
-        capacity: u32 = MAX_MESSAGES as u32, in 1, 100000, "";
+        capacity: u32 = MAX_MESSAGES as u32, in 1, 100000;
     }
 }
 

@@ -20,12 +20,12 @@ crate::config! {
     /// The settings of a queue consumer.
     pub struct ConsumerConfig {
         /// The delay before polling again after finding the queue empty.
-        poll: Micros = Micros::ms(300), in 0.001, 60, "";
+        poll: Micros = Micros::ms(300), in 0.001, 60;
         /// The time to wait for the queue, the ledger or a job's calls before giving up and polling again. It does not
         /// limit the processing time.
-        patience: Micros = Micros::secs(8), in 0.01, 3600, "";
+        patience: Micros = Micros::secs(8), in 0.01, 3600;
         /// The interval between poison messages: a message fails if its number is a multiple of this. 0 means none.
-        poison: u32 = 0, in 0, 1000000, "";
+        poison: u32 = 0, in 0, 1000000;
     }
 }
 

@@ -13,7 +13,7 @@ crate::config! {
     /// The settings of a ledger.
     pub struct LedgerConfig {
         /// Deduplication by message ID, so that a repeated message takes effect only once.
-        unique: bool = true, in 0, 0, "";
+        unique: bool = true;
     }
 }
 

@@ -34,30 +34,30 @@ crate::config! {
     /// Settings of a quorum node.
     pub struct QuorumConfig {
         /// The replication factor N: the number of nodes that store each key.
-        n: u32 = 3, in 1, 64, "";
+        n: u32 = 3, in 1, 64;
         /// The read quorum R: the number of responses a read waits for. If R + W ≤ N, reads can be stale.
-        r: u32 = 2, in 1, 64, "";
+        r: u32 = 2, in 1, 64;
         /// The write quorum W: the number of acknowledgments a write waits for.
-        w: u32 = 2, in 1, 64, "";
+        w: u32 = 2, in 1, 64;
         /// The method that determines which of two values is newer.
-        versions: Versioning = Versioning::Number, in 0, 0, "";
+        versions: Versioning = Versioning::Number;
         /// Write-back of a read's result to a write quorum before replying, which linearizability requires.
-        read_back: bool = true, in 0, 1, "";
+        read_back: bool = true, in 0, 1;
         /// The nodes that count toward a quorum: only the key's replicas, or also their substitutes.
-        quorum: QuorumKind = QuorumKind::Strict, in 0, 0, "";
+        quorum: QuorumKind = QuorumKind::Strict;
         /// Storage of the writes that an unreachable replica missed, for delivery when it returns.
-        handoff: bool = true, in 0, 1, "";
+        handoff: bool = true, in 0, 1;
         /// The mechanisms that update stale replicas.
-        repair: RepairPolicy = RepairPolicy::Both, in 0, 0, "";
+        repair: RepairPolicy = RepairPolicy::Both;
         /// The number of positions that each node occupies on the hash ring.
-        virtual_nodes: u32 = 16, in 1, 1000, "";
+        virtual_nodes: u32 = 16, in 1, 1000;
         /// The time a coordinator waits for a quorum. It suspects replicas that are silent for half of this time.
-        timeout: Micros = Micros::ms(400), in 0.002, 60.0, "";
+        timeout: Micros = Micros::ms(400), in 0.002, 60.0;
         /// The interval at which a node probes suspected nodes, delivers hints and runs anti-entropy.
-        beat: Micros = Micros::ms(500), in 0.01, 60.0, "";
+        beat: Micros = Micros::ms(500), in 0.01, 60.0;
         later:
         /// The nodes that form the hash ring. Use own-group for storage nodes and other-groups for pure coordinators.
-        ring: RingMembership = RingMembership::All, in 0, 0, "";
+        ring: RingMembership = RingMembership::All;
     }
 }
 

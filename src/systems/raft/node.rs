@@ -38,25 +38,25 @@ crate::choice! {
 crate::config! { /// Settings of a Raft server.
     pub struct RaftNodeConfig {
         /// Minimum election timeout. Each timeout is sampled at random between the minimum and the maximum.
-        election_min: Micros = Micros::ms(150), in 0.001, 60.0, "";
+        election_min: Micros = Micros::ms(150), in 0.001, 60.0;
         /// Maximum election timeout. A value close to the minimum makes split votes likely.
-        election_max: Micros = Micros::ms(300), in 0.001, 60.0, "";
+        election_max: Micros = Micros::ms(300), in 0.001, 60.0;
         /// Interval between the leader's heartbeats. It should be well below the minimum election timeout.
-        heartbeat: Micros = Micros::ms(50), in 0.001, 60.0, "";
+        heartbeat: Micros = Micros::ms(50), in 0.001, 60.0;
         /// Trial vote before an election, so that a server that cannot win does not disrupt the leader.
-        pre_vote: bool = true, in 0, 0, "";
+        pre_vote: bool = true;
         /// Quorum check: a leader steps down if no majority responds within the maximum election timeout.
-        check_quorum: bool = true, in 0, 0, "";
+        check_quorum: bool = true;
         /// Method by which the leader serves reads.
-        reads: ReadMode = ReadMode::Index, in 0, 0, "";
+        reads: ReadMode = ReadMode::Index;
         /// Maximum number of log entries in one AppendEntries message.
-        batch: u32 = 64, in 1, 1024, "";
+        batch: u32 = 64, in 1, 1024;
         /// Number of applied entries after which the server replaces them with a snapshot.
-        compaction: u32 = 100, in 1, 4096, "";
+        compaction: u32 = 100, in 1, 4096;
         /// Administrative command for this server: transfer leadership to it, or remove it from the cluster.
-        wish: AdminCommand = AdminCommand::Stay, in 0, 0, "";
+        wish: AdminCommand = AdminCommand::Stay;
         /// Injected bug that disables one of Raft's safety rules.
-        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None;
     }
 }
 

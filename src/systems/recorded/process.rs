@@ -16,7 +16,7 @@ crate::config! {
     /// Settings of a recorded process.
     pub struct RecordedConfig {
         /// Recorded events, one per line in time order. Importing a recording fills this in.
-        script: Script = Script::default(), in 0, 0, "";
+        script: Script = Script::default();
     }
 }
 

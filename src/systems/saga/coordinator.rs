@@ -37,11 +37,11 @@ crate::config! {
         /// Mean number of sagas started per second, or 0 for none.
         rate: f64 = 1.0, in 0.0, 1000.0, "1/s";
         /// Order of the steps, in which a step that cannot be compensated must come last.
-        order: StepOrder = StepOrder::Listed, in 0, 0, "";
+        order: StepOrder = StepOrder::Listed;
         /// Location of the saga log, where memory is an injected bug.
-        keeps: LogStorage = LogStorage::Disk, in 0, 0, "";
+        keeps: LogStorage = LogStorage::Disk;
         /// Time to wait for a reply before retrying a step or compensation.
-        again: Micros = Micros::secs(1), in 0.01, 600.0, "";
+        again: Micros = Micros::secs(1), in 0.01, 600.0;
     }
 }
 

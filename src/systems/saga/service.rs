@@ -14,13 +14,13 @@ crate::config! {
     /// Settings of a saga service.
     pub struct SagaServiceConfig {
         /// Amount that each step adds to the service's balance.
-        gains: u32 = 0, in 0, 1000000, "";
+        gains: u32 = 0, in 0, 1000000;
         /// Amount that each step subtracts from the service's balance.
-        pays: u32 = 0, in 0, 1000000, "";
+        pays: u32 = 0, in 0, 1000000;
         /// Fraction of new steps that the service declines, from 0 to 1.
-        declines: f64 = 0.1, in 0.0, 1.0, "";
+        declines: f64 = 0.1, in 0.0, 1.0;
         /// Handling of compensation requests, where not-idempotent is an injected bug.
-        undoes: CompensationPolicy = CompensationPolicy::Once, in 0, 0, "";
+        undoes: CompensationPolicy = CompensationPolicy::Once;
     }
 }
 

@@ -40,30 +40,30 @@ crate::config! {
     /// Settings of an autoscaler.
     pub struct AutoscalerConfig {
         /// Target number of in-flight requests per server.
-        target: f64 = 2.0, in 0.01, 10000.0, "";
+        target: f64 = 2.0, in 0.01, 10000.0;
         /// Minimum number of servers.
-        least: u32 = 1, in 1, 10000, "";
+        least: u32 = 1, in 1, 10000;
         /// Maximum number of servers.
-        most: u32 = 20, in 1, 10000, "";
+        most: u32 = 20, in 1, 10000;
         /// Time between load measurements.
-        every: Micros = Micros::secs(1), in 0.01, 3600, "";
+        every: Micros = Micros::secs(1), in 0.01, 3600;
         /// Minimum time between scaling actions. 0 disables the cooldown, which can cause flapping.
-        cooldown: Micros = Micros::secs(10), in 0, 86400, "";
+        cooldown: Micros = Micros::secs(10), in 0, 86400;
         /// Connection draining: a server finishes its in-flight requests before termination. If off, they are lost.
-        drain: bool = true, in 0, 0, "";
+        drain: bool = true;
         later:
         /// Session handoff: a drained server saves its in-memory sessions to the shared state before termination.
-        handover: bool = false, in 0, 0, "";
+        handover: bool = false;
         /// Stabilization window: how long the load must stay low before scaling in. With 0, one low sample is enough.
-        stabilization: Micros = Micros::ZERO, in 0, 86400, "";
+        stabilization: Micros = Micros::ZERO, in 0, 86400;
         /// The measurement on which an autoscaler acts.
-        metric: ScalingMetric = ScalingMetric::InFlight, in 0, 0, "";
+        metric: ScalingMetric = ScalingMetric::InFlight;
         /// The mean utilization to maintain.
         target_utilization: u32 = 60, in 1, 100, "%";
         /// The number of waiting requests or jobs per replica to maintain.
-        target_queue_depth: u32 = 10, in 1, 1000000, "";
+        target_queue_depth: u32 = 10, in 1, 1000000;
         /// The relative deviation from the target utilization or queue depth that causes no scaling; 0.1 is 10%.
-        tolerance: f64 = 0.1, in 0.0, 1.0, "";
+        tolerance: f64 = 0.1, in 0.0, 1.0;
     }
 }
 

@@ -39,17 +39,17 @@ crate::config! {
     /// Settings of a machine.
     pub struct MachineConfig {
         /// Number of CPU cores. All cores serve one queue.
-        cores: u32 = 1, in 1, 256, "";
+        cores: u32 = 1, in 1, 256;
         /// Mean service time of a request, including its update to the shared state.
-        work: Micros = Micros::ms(200), in 0.001, 3600, "";
+        work: Micros = Micros::ms(200), in 0.001, 3600;
         /// Distribution of the service time.
-        spread: ServiceTimeDist = ServiceTimeDist::Exponential, in 0, 0, "";
+        spread: ServiceTimeDist = ServiceTimeDist::Exponential;
         /// Fraction of each request that updates the shared state, one core at a time. 0 means shared-nothing.
-        share: f64 = 0.05, in 0.0, 1.0, "";
+        share: f64 = 0.05, in 0.0, 1.0;
         /// Cold start: the time from boot until the machine accepts requests. 0 means immediately.
-        warm: Micros = Micros::ZERO, in 0, 3600, "";
+        warm: Micros = Micros::ZERO, in 0, 3600;
         /// Downtime after the number of cores changes. 0 resizes without downtime.
-        resize: Micros = Micros::ZERO, in 0, 3600, "";
+        resize: Micros = Micros::ZERO, in 0, 3600;
     }
 }
 

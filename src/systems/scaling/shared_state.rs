@@ -22,11 +22,11 @@ crate::config! {
     /// Settings of the state that machines share.
     pub struct SharedStateConfig {
         /// Scaling strategy of the connected machines. It only selects the names of the cost and core metrics.
-        side: ScalingStrategy = ScalingStrategy::Out, in 0, 0, "";
+        side: ScalingStrategy = ScalingStrategy::Out;
         /// Price of a single-core machine, in cents per hour.
-        price: f64 = 4.0, in 0.0, 100000.0, "";
+        price: f64 = 4.0, in 0.0, 100000.0;
         /// Surcharge on every core for each additional core in the same machine, as a fraction of the price.
-        premium: f64 = 0.0, in 0.0, 10.0, "";
+        premium: f64 = 0.0, in 0.0, 10.0;
     }
 }
 

@@ -21,17 +21,17 @@ crate::config! {
         /// Mean rate of ordinary calls across all exchanges, per second.
         rate: f64 = 2.0, in 0.0, 10000.0, "1/s";
         /// Mean call duration (exponentially distributed).
-        talk: Micros = Micros::secs(12), in 0.001, 3600, "";
+        talk: Micros = Micros::secs(12), in 0.001, 3600;
         /// Time that a telephone rings before it is answered.
-        ring: Micros = Micros::secs(1), in 0.0, 60, "";
+        ring: Micros = Micros::secs(1), in 0.0, 60;
         /// Mean rate of calls to the mass-calling number, per second; 0 for none.
         mass: f64 = 0.0, in 0.0, 10000.0, "1/s";
         /// Number of operators who answer the mass-calling number.
-        operators: u32 = 2, in 0, 1000, "";
+        operators: u32 = 2, in 0, 1000;
         /// Time that a caller waits for an answer before hanging up.
-        patience: Micros = Micros::secs(30), in 0.1, 600, "";
+        patience: Micros = Micros::secs(30), in 0.1, 600;
         /// Time that a telephone waits for its exchange before retransmitting DISCONNECT.
-        again: Micros = Micros::secs(2), in 0.01, 60, "";
+        again: Micros = Micros::secs(2), in 0.01, 60;
     }
 }
 

@@ -24,15 +24,15 @@ crate::config! {
     /// Settings of an exchange.
     pub struct ExchangeConfig {
         /// Number of circuits in the trunk to each other exchange.
-        circuits: u32 = 5, in 0, 500, "";
+        circuits: u32 = 5, in 0, 500;
         /// Number of routes through a third exchange that a call may try when the direct trunk is full; 0 for none.
-        detours: u32 = 1, in 0, 16, "";
+        detours: u32 = 1, in 0, 16;
         /// Idle circuits per trunk that only direct calls may use; 0 disables trunk reservation.
-        reserve: u32 = 0, in 0, 500, "";
+        reserve: u32 = 0, in 0, 500;
         /// Minimum interval between admitted calls to the mass-calling number; 0 disables call gapping.
-        gap: Micros = Micros::ZERO, in 0, 600, "";
+        gap: Micros = Micros::ZERO, in 0, 600;
         /// Bug injected into the signaling protocol.
-        mistake: SignalingBug = SignalingBug::None, in 0, 0, "";
+        mistake: SignalingBug = SignalingBug::None;
     }
 }
 

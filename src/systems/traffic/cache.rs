@@ -18,17 +18,17 @@ crate::config! {
     /// The settings of a cache.
     pub struct CacheConfig {
         /// The time to live (TTL) of an entry, measured from the start of its load.
-        ttl: Micros = Micros::secs(10), in 0, 86400, "";
+        ttl: Micros = Micros::secs(10), in 0, 86400;
         /// The capacity in entries. A full cache evicts the least recently used (LRU) entry.
-        size: u32 = 1000, in 1, MAX_ENTRIES, "";
+        size: u32 = 1000, in 1, MAX_ENTRIES;
         /// The defense against cache stampedes, in which many requests load the same key at once.
-        protection: StampedeProtection = StampedeProtection::SingleFlight, in 0, 0, "";
+        protection: StampedeProtection = StampedeProtection::SingleFlight;
         /// The time after expiration during which stale-while-revalidate may still serve an entry.
-        grace: Micros = Micros::secs(10), in 0, 86400, "";
+        grace: Micros = Micros::secs(10), in 0, 86400;
         /// The β factor of early-refresh. Higher values refresh entries earlier; 0 never refreshes early.
-        beta: f64 = 1.0, in 0.0, 100.0, "";
+        beta: f64 = 1.0, in 0.0, 100.0;
         /// The load balancing policy for choosing a backend.
-        choice: BalancingPolicy = BalancingPolicy::Random, in 0, 0, "";
+        choice: BalancingPolicy = BalancingPolicy::Random;
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;

@@ -53,21 +53,21 @@ crate::config! {
     /// The settings of a SQL database.
     pub struct DatabaseConfig {
         /// The time without a heartbeat from the primary after which the replicas elect another.
-        failover_time: Micros = Micros::secs(5), in 0.1, 3600, "";
+        failover_time: Micros = Micros::secs(5), in 0.1, 3600;
         /// The slowdown per additional active connection, from lock contention (σ of the Universal Scalability Law).
-        contention: f64 = 0.0, in 0.0, 1.0, "";
+        contention: f64 = 0.0, in 0.0, 1.0;
         /// The slowdown per pair of active connections (κ of the Universal Scalability Law). Above 0, throughput falls
         /// once there are more than about 1/√κ of them.
-        coherency: f64 = 0.0, in 0.0, 1.0, "";
+        coherency: f64 = 0.0, in 0.0, 1.0;
         later:
         /// The way in which writes reach the replicas.
-        replication: ReplicationMode = ReplicationMode::Untracked, in 0, 0, "";
+        replication: ReplicationMode = ReplicationMode::Untracked;
         /// The time until a write reaches the replicas, in addition to the network delay.
-        replication_lag: Micros = Micros::ms(100), in 0, 3600, "";
+        replication_lag: Micros = Micros::ms(100), in 0, 3600;
         /// Whether a primary needs a majority of the nodes. This prevents split brain, but 2 nodes cannot fail over.
-        majority: bool = false, in 0, 0, "";
+        majority: bool = false;
         /// The connections that each node accepts from all pools together (`pool_size` on arrows); 0 for no limit.
-        max_connections: u32 = 100, in 0, 100000, "";
+        max_connections: u32 = 100, in 0, 100000;
     }
 }
 

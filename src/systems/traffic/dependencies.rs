@@ -53,17 +53,17 @@ crate::config! {
     /// The settings of the calls to one dependency.
     pub struct CallConfig {
         /// The requests that make this call.
-        requests: RequestFilter = RequestFilter::All, in 0, 0, "";
+        requests: RequestFilter = RequestFilter::All;
         /// The fraction of those requests, from 0 to 1, that make this call.
-        share: f64 = 1.0, in 0.0, 1.0, "";
+        share: f64 = 1.0, in 0.0, 1.0;
         /// Whether the request succeeds even if this call fails (graceful degradation).
-        optional: bool = false, in 0, 0, "";
+        optional: bool = false;
         /// The load balancing policy for choosing a replica. Calls to a cache default to consistent-hash.
-        choice: BalancingPolicy = BalancingPolicy::LeastConnections, in 0, 0, "";
+        choice: BalancingPolicy = BalancingPolicy::LeastConnections;
         later:
         /// The connections that each instance of the caller keeps open to each database node. A query waits for a free one
         /// for at most `max_wait`. With 0, callers share the database's connections, as through a pooling proxy.
-        pool_size: u32 = 0, in 0, 10000, "";
+        pool_size: u32 = 0, in 0, 10000;
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;

@@ -56,49 +56,49 @@ crate::config! {
         /// The mean number of requests per second. Ignored if `users` is above 0.
         rate: f64 = 10.0, in 0.0, 100000.0, "1/s";
         /// The arrival process, which sets how interarrival times or think times vary.
-        spacing: ArrivalProcess = ArrivalProcess::Poisson, in 0, 0, "";
+        spacing: ArrivalProcess = ArrivalProcess::Poisson;
         /// The squared coefficient of variation of bursty arrivals. Poisson arrivals have 1.
-        cv2: f64 = 4.0, in 0.01, 1000.0, "";
+        cv2: f64 = 4.0, in 0.01, 1000.0;
         /// The number of requests that arrive together.
-        batch: u32 = 1, in 1, 10000, "";
+        batch: u32 = 1, in 1, 10000;
         /// The number of closed-loop users, who each wait for a response and then think before the next request; 0 for
         /// open-loop arrivals at `rate`.
-        population: u32 = 0, in 0, 10000, "";
+        population: u32 = 0, in 0, 10000;
         /// The mean time that a user waits between a response and the next request.
-        think: Micros = Micros::secs(1), in 0, 86400, "";
+        think: Micros = Micros::secs(1), in 0, 86400;
         /// The total number of requests to send; 0 for no limit.
-        limit: u32 = 0, in 0, 4000000000.0, "";
+        limit: u32 = 0, in 0, 4000000000.0;
         /// The time at which requests start.
-        start: Micros = Micros::ZERO, in 0, 2678400, "";
+        start: Micros = Micros::ZERO, in 0, 2678400;
         /// The time at which requests stop; 0 never stops.
-        stop: Micros = Micros::ZERO, in 0, 2678400, "";
+        stop: Micros = Micros::ZERO, in 0, 2678400;
         /// The number of distinct keys.
-        keys: u32 = 1_000_000, in 1, 4000000000.0, "";
+        keys: u32 = 1_000_000, in 1, 4000000000.0;
         /// The distribution of requests over keys.
-        about: KeyDistribution = KeyDistribution::Even, in 0, 0, "";
+        about: KeyDistribution = KeyDistribution::Even;
         /// The priority class of the requests. Servers with a priority queue serve class 0 first.
-        class: u32 = 0, in 0, 9, "";
+        class: u32 = 0, in 0, 9;
         /// The load balancing policy for choosing a server.
-        choice: BalancingPolicy = BalancingPolicy::Random, in 0, 0, "";
+        choice: BalancingPolicy = BalancingPolicy::Random;
         later:
         /// Whether to also record response times and failures separately for this priority class.
-        apart: bool = false, in 0, 0, "";
+        apart: bool = false;
         /// A custom distribution of interarrival times or think times. It overrides `arrivals` and the mean interval.
-        gap: OptionalDist = OptionalDist(None), in 0, 0, "";
+        gap: OptionalDist = OptionalDist(None);
         /// The distribution of each request's service time. It overrides the service time of the server.
-        work: OptionalDist = OptionalDist(None), in 0, 0, "";
+        work: OptionalDist = OptionalDist(None);
         /// The distribution of each request's deadline, measured from its arrival.
-        patience: OptionalDist = OptionalDist(None), in 0, 0, "";
+        patience: OptionalDist = OptionalDist(None);
         /// The request rate over time. Ignored if `users` is above 0.
-        shape: RateShape = RateShape::Steady, in 0, 0, "";
+        shape: RateShape = RateShape::Steady;
         /// The mean number of requests per second at the top of a ramp or during a spike.
         peak_rate: f64 = 500.0, in 0.0, 100000.0, "1/s";
         /// The time at which a ramp or a spike begins.
-        peak_start: Micros = Micros::secs(10), in 0, 2678400, "";
+        peak_start: Micros = Micros::secs(10), in 0, 2678400;
         /// The length of a ramp or a spike.
-        peak_duration: Micros = Micros::secs(10), in 0, 2678400, "";
+        peak_duration: Micros = Micros::secs(10), in 0, 2678400;
         /// The fraction of requests, from 0 to 1, that are writes. Caches and read replicas cannot serve them.
-        write_fraction: f64 = 0.0, in 0.0, 1.0, "";
+        write_fraction: f64 = 0.0, in 0.0, 1.0;
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;

@@ -27,14 +27,14 @@ crate::config! {
     /// The settings of a load balancer.
     pub struct LoadBalancerConfig {
         /// The policy that selects a server for each request.
-        choice: BalancingPolicy = BalancingPolicy::RoundRobin, in 0, 0, "";
+        choice: BalancingPolicy = BalancingPolicy::RoundRobin;
         later:
         /// The average number of requests admitted per second (token bucket). The rest are refused; 0 for no limit.
         limit: f64 = 0.0, in 0.0, 1000000.0, "1/s";
         /// The size of the token bucket: the largest burst of requests that `rate_limit` admits.
-        burst: u32 = 10, in 1, 1000000, "";
+        burst: u32 = 10, in 1, 1000000;
         /// Whether to wait until a server reports that it is ready. Otherwise, starting servers also receive requests.
-        announced: bool = false, in 0, 0, "";
+        announced: bool = false;
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;

@@ -32,48 +32,48 @@ crate::config! {
     /// The settings of a server.
     pub struct ServerConfig {
         /// The number of backends to call in parallel for each request, capped at the number available; 0 calls none.
-        fanout: u32 = 0, in 0, 100000, "";
+        fanout: u32 = 0, in 0, 100000;
         /// The number of backend responses to wait for; 0 waits for all.
-        quorum: u32 = 0, in 0, 100000, "";
+        quorum: u32 = 0, in 0, 100000;
         /// Whether to send a refusal when a request is shed or the queue is full. Otherwise, it is dropped silently.
-        refuse: bool = true, in 0, 0, "";
+        refuse: bool = true;
         /// The server's relative share of the requests under a weighted load balancing policy.
-        weight: u32 = 1, in 0, 1000, "";
+        weight: u32 = 1, in 0, 1000;
         /// The load balancing policy for choosing backends.
-        choice: BalancingPolicy = BalancingPolicy::Random, in 0, 0, "";
+        choice: BalancingPolicy = BalancingPolicy::Random;
         later:
         /// Whether to drop requests whose deadline has passed instead of processing them.
-        heed: bool = true, in 0, 0, "";
+        heed: bool = true;
         /// The queue length at which new requests are shed; 0 leaves only the limit of the machine's inbox.
-        longest: u32 = 0, in 0, 1000000, "";
+        longest: u32 = 0, in 0, 1000000;
         /// The maximum queueing delay once the queue has been nonempty for `codel_interval`. Requests that have waited
         /// longer are shed; 0 disables CoDel.
-        target: Micros = Micros::ZERO, in 0, 3600, "";
+        target: Micros = Micros::ZERO, in 0, 3600;
         /// The time that the queue must stay nonempty before `codel_target` applies.
-        interval: Micros = Micros::ms(100), in 0.001, 3600, "";
+        interval: Micros = Micros::ms(100), in 0.001, 3600;
         /// Whether to notify callers that the server is ready after it starts.
-        announce: bool = false, in 0, 0, "";
+        announce: bool = false;
         /// The queue length above which the newest request is served first (adaptive LIFO); 0 disables this.
-        lifo: u32 = 0, in 0, 1000000, "";
+        lifo: u32 = 0, in 0, 1000000;
         /// The number of subtasks per request. Each is assigned separately, so a backend may get several; 0 uses
         /// `fanout` instead.
-        parts: u32 = 0, in 0, 1000, "";
+        parts: u32 = 0, in 0, 1000;
         /// The number of backends to use, starting with the first; 0 uses all.
-        uses: u32 = 0, in 0, 100000, "";
+        uses: u32 = 0, in 0, 100000;
         /// Injected bug: the fraction of requests, from 0 to 1, that fail with an error after being processed.
-        fails: f64 = 0.0, in 0.0, 1.0, "";
+        fails: f64 = 0.0, in 0.0, 1.0;
         /// The fraction of processed requests to forward to each group, including this server's own. The remaining
         /// requests are complete.
-        onward: Shares = Shares::default(), in 0, 0, "";
+        onward: Shares = Shares::default();
         /// The way in which a request calls the server's dependencies, which are its links with a `call` table.
-        call_order: CallOrder = CallOrder::Sequential, in 0, 0, "";
+        call_order: CallOrder = CallOrder::Sequential;
         /// Whether a request holds one of the `cores` as its thread while it waits for dependencies.
-        blocking: bool = true, in 0, 0, "";
+        blocking: bool = true;
         /// The slowdown per additional request in service, from lock contention (σ of the Universal Scalability Law).
-        contention: f64 = 0.0, in 0.0, 1.0, "";
+        contention: f64 = 0.0, in 0.0, 1.0;
         /// The slowdown per pair of requests in service (κ of the Universal Scalability Law). Above 0, throughput falls
         /// once there are more than about 1/√κ of them.
-        coherency: f64 = 0.0, in 0.0, 1.0, "";
+        coherency: f64 = 0.0, in 0.0, 1.0;
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;

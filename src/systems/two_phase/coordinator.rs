@@ -21,19 +21,19 @@ crate::config! {
         /// Transfers started per second, or 0 for none.
         rate: f64 = 2.0, in 0.0, 1000.0, "1/s";
         /// Number of participants per transfer: the first pays each of the others.
-        parties: u32 = 2, in 1, MAX_PARTICIPANTS, "";
+        parties: u32 = 2, in 1, MAX_PARTICIPANTS;
         /// Number of accounts per participant that transfers choose from.
-        accounts: u32 = 8, in 1, 1000, "";
+        accounts: u32 = 8, in 1, 1000;
         /// Amount that each payee receives.
-        amount: u32 = 10, in 0, 1000000, "";
+        amount: u32 = 10, in 0, 1000000;
         /// Protocol variant: presumed nothing, or presumed abort, which makes aborts cheaper.
-        presume: Presumption = Presumption::Nothing, in 0, 0, "";
+        presume: Presumption = Presumption::Nothing;
         /// Durability of the decision before it is sent, where not-forced is an injected bug.
-        decision: LogMode = LogMode::Forced, in 0, 0, "";
+        decision: LogMode = LogMode::Forced;
         /// Time to wait for votes before aborting.
-        timeout: Micros = Micros::secs(1), in 0.001, 600.0, "";
+        timeout: Micros = Micros::secs(1), in 0.001, 600.0;
         /// Time between retransmissions of a decision to participants that have not acknowledged it.
-        again: Micros = Micros::ms(700), in 0.001, 600.0, "";
+        again: Micros = Micros::ms(700), in 0.001, 600.0;
     }
 }
 

@@ -16,15 +16,15 @@ crate::config! {
     /// Settings of a two-phase commit participant.
     pub struct TxParticipantConfig {
         /// Number of accounts.
-        accounts: u32 = 8, in 1, 1000, "";
+        accounts: u32 = 8, in 1, 1000;
         /// Initial balance of each account.
-        opening: u32 = 100, in 0, 1000000000, "";
+        opening: u32 = 100, in 0, 1000000000;
         /// Durability of a Yes vote before it is sent, where not-forced is an injected bug.
-        vote: LogMode = LogMode::Forced, in 0, 0, "";
+        vote: LogMode = LogMode::Forced;
         /// Action after voting Yes and receiving no decision, where heuristic-abort is an injected bug.
-        in_doubt: InDoubtPolicy = InDoubtPolicy::AskCoordinator, in 0, 0, "";
+        in_doubt: InDoubtPolicy = InDoubtPolicy::AskCoordinator;
         /// Time to wait for a decision before requesting it, and between repeated requests.
-        timeout: Micros = Micros::ms(1500), in 0.001, 600.0, "";
+        timeout: Micros = Micros::ms(1500), in 0.001, 600.0;
     }
 }
 

@@ -36,21 +36,21 @@ crate::config! {
     /// Settings of a sensor.
     pub struct SensorConfig {
         /// Sampling interval. Sensors with synchronized clocks sample at the same time.
-        period: Micros = Micros::ms(500), in 0.001, 3600, "";
+        period: Micros = Micros::ms(500), in 0.001, 3600;
         /// Midpoint of the measured signal.
-        middle: u32 = 10000, in 0, 1000000, "";
+        middle: u32 = 10000, in 0, 1000000;
         /// Maximum deviation of the signal from its midpoint.
-        swing: u32 = 2000, in 0, 1000000, "";
+        swing: u32 = 2000, in 0, 1000000;
         /// Duration of one cycle of the signal; 0 keeps the signal constant.
-        cycle: Micros = Micros::secs(20), in 0, 86400, "";
+        cycle: Micros = Micros::secs(20), in 0, 86400;
         /// Maximum measurement error of a correct sensor, in either direction.
-        error: u32 = 20, in 0, 1000000, "";
+        error: u32 = 20, in 0, 1000000;
         /// Injected failure mode.
-        fault: SensorFault = SensorFault::None, in 0, 0, "";
+        fault: SensorFault = SensorFault::None;
         /// Fraction of samples replaced by a random value.
-        wrong: f64 = 0.0, in 0.0, 1.0, "";
+        wrong: f64 = 0.0, in 0.0, 1.0;
         /// Mean time until the sensor permanently reports random values (exponentially distributed); 0 for never.
-        life: Micros = Micros::ZERO, in 0, 31536000, "";
+        life: Micros = Micros::ZERO, in 0, 31536000;
     }
 }
 

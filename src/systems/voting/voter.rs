@@ -28,17 +28,17 @@ crate::config! {
     /// Settings of a voter.
     pub struct VoterConfig {
         /// Voting rule that selects the output. The mean does not mask faults.
-        rule: VotingRule = VotingRule::Median, in 0, 0, "";
+        rule: VotingRule = VotingRule::Median;
         /// Time to wait for the remaining samples after the first sample of a round arrives.
-        window: Micros = Micros::ms(200), in 0.0, 3600, "";
+        window: Micros = Micros::ms(200), in 0.0, 3600;
         /// Maximum deviation of an input from the median under mid-value-select.
-        apart: u32 = 200, in 0, 1000000, "";
+        apart: u32 = 200, in 0, 1000000;
         /// Consecutive rounds for which an input may exceed the tolerance before mid-value-select excludes it.
-        strikes: u32 = 3, in 0, 1000, "";
+        strikes: u32 = 3, in 0, 1000;
         /// Software diversity of the voters in this group. Identical programs share their bugs.
-        designs: SoftwareDiversity = SoftwareDiversity::Alike, in 0, 0, "";
+        designs: SoftwareDiversity = SoftwareDiversity::Alike;
         /// Value above which an injected software bug produces a wrong output; 0 disables the bug.
-        flaw_above: u32 = 0, in 0, 1000000, "";
+        flaw_above: u32 = 0, in 0, 1000000;
     }
 }
 
