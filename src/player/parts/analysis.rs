@@ -6,7 +6,7 @@ use crate::player::queries::incident::{RECOVERY_TIME, planned_end};
 use crate::player::queries::outcome::Outcome;
 use crate::player::queries::seeds::SeedResult;
 use crate::scenario::Problem;
-use crate::sim::{Micros, Time};
+use crate::sim::{CompactSort, Micros, Time};
 use crate::timeline::Timeline;
 
 use super::baseline::build_timeline;
@@ -72,8 +72,11 @@ impl Analysis {
         }
     }
 
+    /// Returns the results with the charts that differ most first, because a narrow panel shows only those.
     pub fn outcome(&self) -> Outcome {
-        Outcome::new(self.sides(), &self.results)
+        let mut outcome = Outcome::new(self.sides(), &self.results);
+        outcome.charts.compact_sort_by(|a, b| b.divergence().total_cmp(&a.divergence()));
+        outcome
     }
 
     /// Takes up to `budget` steps on each side toward a time before the end. Returns whether both have arrived.

@@ -32,7 +32,8 @@ impl Difference {
         let short_name = name.split(" (").next().unwrap_or(name);
         Difference {
             change: format!("{owner}: {name} {old} → {new}"),
-            sides: [old, new].map(|value| format!("{owner}: {short_name} {value}")),
+            // The value comes before the owner, because a narrow canvas cuts off the end of its name.
+            sides: [old, new].map(|value| format!("{short_name} {value} ({owner})")),
         }
     }
 

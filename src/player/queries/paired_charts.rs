@@ -41,6 +41,14 @@ impl PairedChart {
         round_up_scale(self.values(0).chain(self.values(1)).fold(0.0, f64::max))
     }
 
+    /// Returns the area between the two lines, relative to the chart's height.
+    pub fn divergence(&self) -> f64 {
+        /// Keeps a difference of a few jobs or milliseconds from counting as a large one.
+        const MIN_HEIGHT: f64 = 50.0;
+        let pairs = self.lines[0].iter().zip(&self.lines[1]).filter_map(|((_, a), (_, b))| a.zip(*b));
+        pairs.map(|(a, b)| (a - b).abs()).sum::<f64>() / self.top().max(MIN_HEIGHT)
+    }
+
     /// Returns the label of [`PairedChart::extreme`].
     pub fn extreme_name(&self) -> String {
         if self.dips { tr!("lowest") } else { tr!("peak") }

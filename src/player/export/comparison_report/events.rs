@@ -5,6 +5,7 @@ use crate::player::export::table::Table;
 use crate::player::queries::comparison::property_title;
 use crate::player::queries::incident::scheduled_actions;
 use crate::player::queries::outcome::{SIDE_LETTERS, format_seconds};
+use crate::scenario::SimAction;
 use crate::sim::{CompactSort, Time};
 use crate::timeline::{MarkKind, Timeline};
 use crate::trace::describe_record;
@@ -20,7 +21,13 @@ pub fn faults(timeline: &Timeline) -> Events {
     let document = timeline.document();
     let mut events = Events::new();
     for (at, action) in scheduled_actions(timeline) {
-        let text = action.describe_for(document);
+        let text = match action {
+            SimAction::Slow { node, factor: 1.0 } => {
+                let node_name = document.display_name(node);
+                tr!("{node_name} is back to normal speed")
+            }
+            _ => action.describe_for(document),
+        };
         let is_skipped = run.skipped().iter().any(|skipped| skipped.at == at && skipped.action == *action);
         events.push((at, if is_skipped { tr!("{text} (skipped: not possible in this run)") } else { text }));
     }

@@ -20,7 +20,7 @@ use super::Report;
 pub const CONTENT_WIDTH: f32 = 840.0;
 const CHART_SIZE: (f32, f32) = (410.0, 190.0);
 /// A canvas has a row for every few nodes, within these heights.
-const NODES_PER_ROW: f32 = 2.5;
+const NODES_PER_ROW: f32 = 2.0;
 const CANVAS_HEIGHTS: (f32, f32) = (290.0, 560.0);
 /// How long after the first fault the canvases are drawn, so that its effects have spread.
 const SPREAD_TIME: Micros = Micros::secs(10);

@@ -70,14 +70,14 @@ fn row(player: &Player, name: &str) -> ComparisonRow {
 
 #[test]
 fn a_fix_that_empties_a_queue_leads_with_the_backlog_and_is_never_worse() {
-    let player = compare_texts(PIPELINE, &PIPELINE.replace("count = 2", "count = 10"), 60);
+    let mut player = compare_texts(PIPELINE, &PIPELINE.replace("count = 2", "count = 10"), 60);
     let rows = comparison(&player).unwrap().rows;
     let leading: Vec<_> = rows[..3].iter().map(|row| (&*row.name, row.is_better)).collect();
     assert_eq!(leading, ["Peak backlog", "Job delay p99", "Time to recover"].map(|name| (name, Some(true))));
     assert_eq!(rows[2].values, ["not recovered", "0 s"]);
     assert!(rows.iter().all(|row| row.is_better != Some(false) || row.name.starts_with("Latency")), "{rows:#?}");
-    assert_eq!(comparison_sides(&player).unwrap(), ["workers: replicas 2", "workers: replicas 10"]);
-    assert_eq!(player.comparison_outcome().unwrap().charts[2].title, "Backlog");
+    assert_eq!(comparison_sides(&player).unwrap(), ["replicas 2 (workers)", "replicas 10 (workers)"]);
+    assert_eq!(analyzed(&mut player).charts[0].title, "Backlog");
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn the_outcome_covers_the_recovery_and_is_kept_until_an_input_changes() {
         [8.0, 14.0, 26.0, 50.0].map(|time| line.iter().any(|(at, value)| at.seconds() == time && *value > Some(0.0)))
     };
     assert_eq!(
-        outcome.charts[0].lines.each_ref().map(is_serving),
+        outcome.charts.iter().find(|chart| chart.title == "Goodput").unwrap().lines.each_ref().map(is_serving),
         [[true, false, false, true], [true, false, true, true]]
     );
 
