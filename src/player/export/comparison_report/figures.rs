@@ -6,7 +6,7 @@ use crate::player::export::paired_plot::{SIDE_PENS, draw_plot, legend};
 use crate::player::export::sheet::Sheet;
 use crate::player::parts::Viewport;
 use crate::player::queries::differences::{differences, side_names};
-use crate::player::queries::incident::fault_times;
+use crate::player::queries::incident::{fault_times, planned_end};
 use crate::player::queries::outcome::{Outcome, SIDE_LETTERS};
 use crate::player::queries::paired_charts::PairedChart;
 use crate::player::text::translated;
@@ -33,12 +33,12 @@ pub struct Figure {
     pub mermaid: String,
 }
 
-/// Returns a time during the first scheduled fault.
-pub fn time_to_draw(sides: [&Timeline; 2]) -> Option<Time> {
+/// Returns a time during the first scheduled fault, or else the middle of the run.
+pub fn time_to_draw(sides: [&Timeline; 2]) -> Time {
     let times = fault_times(sides);
-    let first = *times.first()?;
+    let Some(&first) = times.first() else { return Time(planned_end(sides[1]).0 / 2) };
     let halfway = times.get(1).map(|next| Micros(next.since(first).0 / 2));
-    Some(first + halfway.unwrap_or(SPREAD_TIME).min(SPREAD_TIME))
+    first + halfway.unwrap_or(SPREAD_TIME).min(SPREAD_TIME)
 }
 
 /// Draws both runs at their cursors.

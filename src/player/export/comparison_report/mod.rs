@@ -90,7 +90,7 @@ pub struct ReportBuilder {
 impl ReportBuilder {
     /// `analysis` must be at its start.
     pub fn new(analysis: Analysis, known: Option<Rc<Outcome>>) -> ReportBuilder {
-        let drawn_at = figures::time_to_draw(analysis.sides()).unwrap_or(analysis.until()).min(analysis.until());
+        let drawn_at = figures::time_to_draw(analysis.sides()).min(analysis.until());
         ReportBuilder { analysis, known, drawn_at, designs: None }
     }
 
