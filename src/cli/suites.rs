@@ -35,40 +35,43 @@ impl SuiteArgs {
     ///
     /// # Errors
     /// Fails if a file is unreadable or invalid, or if no case is selected.
-    pub fn load<S: Suite>(&self, read: impl Fn(&Path) -> Result<S, String>) -> Result<Vec<S>, CliError> {
+    pub fn load<S>(&self, read: Reader<S>) -> Result<Vec<S>, CliError> {
         let empty_message =
             |input: &str| format!("there is no test suite in {input}; expected a *.toml file with [[cases]]");
-        let mut suites = read_all(&self.inputs, has_cases, empty_message, read)?;
-        retain_matching(&mut suites, self.only.as_deref())?;
-        Ok(suites)
+        read_all(&self.inputs, Filter(self.only.as_deref()), has_cases, empty_message, read)
     }
 }
 
-/// A test suite whose cases can be filtered by name.
-pub trait Suite {
-    type Case;
-    /// Returns the suite's names. A filter that matches one of them selects all cases.
-    fn names(&self) -> Vec<&str>;
-    fn cases(&mut self) -> &mut Vec<Self::Case>;
-    /// Returns a case's name.
-    fn name(case: &Self::Case) -> &str;
-}
+/// Reads a suite with the cases that a filter selects. It returns `None` if there are none.
+type Reader<S> = fn(&Path, Filter) -> Result<Option<S>, String>;
 
-/// Keeps the cases whose name or suite name contains `only`, and drops the suites that become empty.
-///
-/// # Errors
-/// Fails if no case is left, because running none would look like a pass.
-pub fn retain_matching<S: Suite>(suites: &mut Vec<S>, only: Option<&str>) -> Result<(), CliError> {
-    let is_match = |text: &str| only.is_none_or(|only| text.contains(only));
-    for suite in &mut *suites {
-        let suite_matches = suite.names().into_iter().any(is_match);
-        suite.cases().retain(|case| suite_matches || is_match(S::name(case)));
+/// The value of `--only`.
+#[derive(Clone, Copy)]
+pub struct Filter<'a>(pub Option<&'a str>);
+
+impl Filter<'_> {
+    /// Builds every case, so that each is validated, and keeps those whose name or suite matches.
+    ///
+    /// # Errors
+    /// Returns the first error, with the name of its case.
+    pub fn select<'n, C>(
+        self,
+        suite_names: &[&str],
+        cases: impl Iterator<Item = (&'n str, Result<C, String>)>,
+    ) -> Result<Vec<C>, String> {
+        let mut selected = Vec::new();
+        for (name, case) in cases {
+            let case = case.map_err(|message| format!("case \"{name}\": {message}"))?;
+            if self.matches(suite_names, name) {
+                selected.push(case);
+            }
+        }
+        Ok(selected)
     }
-    suites.retain_mut(|suite| !suite.cases().is_empty());
-    if suites.is_empty() {
-        return Err(CliError::new(if only.is_some() { "no case matches --only" } else { "there are no cases" }));
+
+    pub fn matches(self, suite_names: &[&str], case: &str) -> bool {
+        self.0.is_none_or(|only| case.contains(only) || suite_names.iter().any(|name| name.contains(only)))
     }
-    Ok(())
 }
 
 /// Reads each input file, and the files in each input folder that satisfy `is_suite`, in name order.
@@ -77,9 +80,10 @@ pub fn retain_matching<S: Suite>(suites: &mut Vec<S>, only: Option<&str>) -> Res
 /// Fails if a file is unreadable or invalid, or with the message from `empty_message` if a folder has no suite.
 pub fn read_all<S>(
     inputs: &[String],
+    filter: Filter,
     is_suite: fn(&Path) -> bool,
     empty_message: impl Fn(&str) -> String,
-    read: impl Fn(&Path) -> Result<S, String>,
+    read: Reader<S>,
 ) -> Result<Vec<S>, CliError> {
     let mut suites = Vec::new();
     for input in inputs {
@@ -95,8 +99,14 @@ pub fn read_all<S>(
             return Err(CliError::new(empty_message(input)));
         }
         for path in paths {
-            suites.push(read(&path).map_err(|message| CliError::new(format!("{}: {message}", path.display())))?);
+            suites.extend(
+                read(&path, filter).map_err(|message| CliError::new(format!("{}: {message}", path.display())))?,
+            );
         }
+    }
+    // Running no case would look like a pass.
+    if suites.is_empty() {
+        return Err(CliError::new(if filter.0.is_some() { "no case matches --only" } else { "there are no cases" }));
     }
     Ok(suites)
 }

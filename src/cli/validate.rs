@@ -32,12 +32,11 @@ pub struct Args {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let mut suites = expect::read_all(&args.inputs)?;
+    let mut suites = expect::read_all(&args.inputs, suites::Filter(args.only.as_deref()))?;
     for suite in &mut suites {
         let runs = |case: &Case| args.runs.unwrap_or(if args.long { case.long_runs } else { case.runs });
         suite.cases.iter_mut().for_each(|case| case.runs = runs(case).max(1));
     }
-    suites::retain_matching(&mut suites, args.only.as_deref())?;
     let results = run_all(&suites)?;
     let mut passed = true;
     for (suite, results) in suites.iter().zip(&results) {

@@ -603,13 +603,9 @@ impl Battle {
 impl Site {
     renamed! {
         told => take_events(self: &mut Self) -> Vec<GossipEvent>;
-    }
-    #[deprecated(note = "renamed to `start_timers`")]
-    pub fn wake<P>(&self, port: &mut P, config: &GossipConfig, has_round_timer: bool, has_exchange_timer: bool)
-    where
-        P: Port<Message = systems::gossip::protocol::Message, Timer = Timer, Write = Write>,
-    {
-        self.start_timers(port, config, has_round_timer, has_exchange_timer)
+        wake => start_timers[P: Port<Message = systems::gossip::protocol::Message, Timer = Timer, Write = Write>](
+            self: &Self, port: &mut P, config: &GossipConfig, has_round_timer: bool, has_exchange_timer: bool
+        );
     }
 }
 
@@ -792,24 +788,10 @@ impl Client {
 }
 
 impl systems::primary_backup::protocol::Server {
-    #[deprecated(note = "renamed to `on_client_request`")]
-    pub fn ask<P>(
-        &mut self,
-        port: &mut P,
-        from: NodeId,
-        number: u64,
-        key: u32,
-        op: Op,
-        config: &ReplicaConfig,
-    ) -> systems::primary_backup::protocol::Output
-    where
-        P: Port<
-                Message = systems::primary_backup::protocol::Message,
-                Timer = systems::primary_backup::protocol::Timer,
-                Write = systems::primary_backup::protocol::Write,
-            >,
-    {
-        self.on_client_request(port, from, number, key, op, config)
+    renamed! {
+        ask => on_client_request[P: systems::primary_backup::protocol::ReplicaPort](
+            self: &mut Self, port: &mut P, from: NodeId, number: u64, key: u32, op: Op, config: &ReplicaConfig
+        ) -> systems::primary_backup::protocol::Output;
     }
 }
 
@@ -826,25 +808,9 @@ impl Node {
         join => set_members(self: &mut Self, members: &[NodeId], config: &NodeConfig);
         mark => digest(self: &Self, key: u32) -> u64;
         open => operations_in_flight(self: &Self) -> usize;
-    }
-    #[deprecated(note = "renamed to `on_client_request`")]
-    pub fn ask<P>(
-        &mut self,
-        port: &mut P,
-        from: NodeId,
-        number: u64,
-        key: u32,
-        op: Op,
-        config: &NodeConfig,
-    ) -> systems::quorum::protocol::Output
-    where
-        P: Port<
-                Message = systems::quorum::protocol::Message,
-                Timer = systems::quorum::protocol::Timer,
-                Write = systems::quorum::protocol::Write,
-            >,
-    {
-        self.on_client_request(port, from, number, key, op, config)
+        ask => on_client_request[P: systems::quorum::protocol::QuorumPort](
+            self: &mut Self, port: &mut P, from: NodeId, number: u64, key: u32, op: Op, config: &NodeConfig
+        ) -> systems::quorum::protocol::Output;
     }
 }
 

@@ -142,31 +142,16 @@ pub struct Suite {
     pub cases: Vec<Case>,
 }
 
-impl suites::Suite for Suite {
-    type Case = Case;
-    fn names(&self) -> Vec<&str> {
-        vec![&self.stem]
-    }
-    fn cases(&mut self) -> &mut Vec<Case> {
-        &mut self.cases
-    }
-    fn name(case: &Case) -> &str {
-        &case.name
-    }
-}
-
 /// Reads a suite from a file.
-pub fn read(path: &Path) -> Result<Suite, String> {
+pub fn read(path: &Path, filter: suites::Filter) -> Result<Option<Suite>, String> {
     let suite: SuiteFile = suites::parse(path)?;
-    let mut cases = Vec::new();
-    for case in &suite.cases {
-        cases.push(build_case(&suite, case).map_err(|message| format!("case \"{}\": {message}", case.name))?);
-    }
+    let stem = stem(path);
+    let cases = filter.select(&[&stem], suite.cases.iter().map(|case| (&*case.name, build_case(&suite, case))))?;
     if !(suite.rate > 0.0 && suite.rate <= 1000.0) {
         return Err("rate: expected operations per second, above 0 and at most 1000".to_owned());
     }
-    Ok(Suite {
-        stem: stem(path),
+    Ok((!cases.is_empty()).then_some(Suite {
+        stem,
         crashes: suite
             .strikes
             .as_ref()
@@ -182,7 +167,7 @@ pub fn read(path: &Path) -> Result<Suite, String> {
         measures_reads: suite.reads,
         measures_aborts: suite.aborts,
         cases,
-    })
+    }))
 }
 
 fn parse_schedule(spec: &CrashScheduleSpec) -> Result<CrashSchedule, String> {

@@ -103,42 +103,25 @@ pub struct Suite {
     pub cases: Vec<Case>,
 }
 
-impl suites::Suite for Suite {
-    type Case = Case;
-    fn names(&self) -> Vec<&str> {
-        vec![&self.stem]
-    }
-    fn cases(&mut self) -> &mut Vec<Case> {
-        &mut self.cases
-    }
-    fn name(case: &Case) -> &str {
-        &case.name
-    }
+/// Reads a suite from a file.
+pub fn read(path: &Path, filter: suites::Filter) -> Result<Option<Suite>, String> {
+    let suite: SuiteFile = suites::parse(path)?;
+    let stem = stem(path);
+    let cases =
+        filter.select(&[&stem], suite.cases.iter().map(|case| (&*case.name, build_case(path, &suite, case))))?;
+    let title = suite.title.unwrap_or_else(|| stem.clone());
+    Ok((!cases.is_empty()).then_some(Suite { stem, title, description: suite.about, seeds: suite.seeds, cases }))
 }
 
-/// Reads a suite from a file.
-pub fn read(path: &Path) -> Result<Suite, String> {
-    let suite: SuiteFile = suites::parse(path)?;
-    let mut cases = Vec::new();
-    for case in &suite.cases {
-        let in_case = |message: String| format!("case \"{}\": {message}", case.name);
-        let document = compose(path, &suite, case).map_err(in_case)?;
-        let until = Micros::parse(case.until.as_ref().unwrap_or(&suite.until)).map_err(in_case)?;
-        let documents = match &case.every_partition {
-            Some(spec) => with_each_partition(&document, spec).map_err(in_case)?,
-            None => vec![document],
-        };
-        let documents = documents.iter().map(|document| to_json(document).to_string()).collect();
-        cases.push(Case {
-            name: case.name.clone(),
-            documents,
-            until: Time(until.0),
-            expected_violation: case.breaks.clone(),
-        });
-    }
-    let stem = stem(path);
-    let title = suite.title.unwrap_or_else(|| stem.clone());
-    Ok(Suite { stem, title, description: suite.about, seeds: suite.seeds, cases })
+fn build_case(path: &Path, suite: &SuiteFile, case: &CaseSpec) -> Result<Case, String> {
+    let document = compose(path, suite, case)?;
+    let until = Micros::parse(case.until.as_ref().unwrap_or(&suite.until))?;
+    let documents = match &case.every_partition {
+        Some(spec) => with_each_partition(&document, spec)?,
+        None => vec![document],
+    };
+    let documents = documents.iter().map(|document| to_json(document).to_string()).collect();
+    Ok(Case { name: case.name.clone(), documents, until: Time(until.0), expected_violation: case.breaks.clone() })
 }
 
 /// Builds a case's document, with its settings, fault plans, scheduled events and checks.

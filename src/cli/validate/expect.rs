@@ -136,22 +136,9 @@ pub struct Suite {
 const SIDECAR_SUFFIX: &str = ".expect.toml";
 
 /// Reads the sidecars in these files and folders, in name order.
-pub fn read_all(inputs: &[String]) -> Result<Vec<Suite>, CliError> {
+pub fn read_all(inputs: &[String], filter: suites::Filter) -> Result<Vec<Suite>, CliError> {
     let is_sidecar = |path: &Path| path.to_string_lossy().ends_with(SIDECAR_SUFFIX);
-    suites::read_all(inputs, is_sidecar, |input| format!("there is no *{SIDECAR_SUFFIX} in {input}"), read)
-}
-
-impl suites::Suite for Suite {
-    type Case = Case;
-    fn names(&self) -> Vec<&str> {
-        vec![&self.stem, &self.title]
-    }
-    fn cases(&mut self) -> &mut Vec<Case> {
-        &mut self.cases
-    }
-    fn name(case: &Case) -> &str {
-        &case.name
-    }
+    suites::read_all(inputs, filter, is_sidecar, |input| format!("there is no *{SIDECAR_SUFFIX} in {input}"), read)
 }
 
 /// Returns a case's seed offset, which is a hash of the suite's name and the case's index.
@@ -161,7 +148,7 @@ fn seed_offset(stem: &str, case: usize) -> u64 {
     digest.finish() % 1_000_000 * u64::from(MAX_RUNS)
 }
 
-fn read(path: &Path) -> Result<Suite, String> {
+fn read(path: &Path, filter: suites::Filter) -> Result<Option<Suite>, String> {
     let text = |path: &Path| crate::cli::input::read(path).map_err(|error| format!("{}: {error}", path.display()));
     let file: SuiteFile = toml::from_str(&text(path)?).map_err(|error| error.to_string())?;
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -189,7 +176,15 @@ fn read(path: &Path) -> Result<Suite, String> {
         });
     }
     let (title, about, source) = (file.title, file.about, file.source);
-    Ok(Suite { stem, title, description: about, source, document: default_document, cases })
+    cases.retain(|case| filter.matches(&[&stem, &title], &case.name));
+    Ok((!cases.is_empty()).then_some(Suite {
+        stem,
+        title,
+        description: about,
+        source,
+        document: default_document,
+        cases,
+    }))
 }
 
 /// Two-sided Student's t values at 99.73%, by degrees of freedom (JCGM 100:2008, "GUM", table G.2). They replace three

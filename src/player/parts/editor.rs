@@ -72,8 +72,7 @@ impl EditorSession {
         let starts_over = matches!(edit, EditCommand::Start(start) if *start != Start::Again);
         let keeps_actions = matches!(edit, EditCommand::Keep(_));
         let replaced = (starts_over && editor.has_draft()).then(|| editor.document().clone());
-        let write_only_before = count_write_only_calls(editor.document());
-        let had_lesson = editor.document().lesson.is_some();
+        let before = editor.document().clone();
         let result = match edit {
             EditCommand::Keep(actions) if actions.is_empty() => editor.edit(&EditCommand::Keep(user_actions(timeline))),
             // Reopening the editor on its own document skips the start page.
@@ -96,10 +95,13 @@ impl EditorSession {
             Ok(()) if replaced.is_some_and(|replaced| replaced != *editor.document()) => {
                 notices.info("Your previous scenario was replaced. Use Undo (↶) in the editor to restore it.");
             }
-            Ok(()) if had_lesson && editor.document().lesson.is_none() && changes_structure(edit) => {
+            Ok(()) if before.lesson.is_some() && editor.document().lesson.is_none() && changes_structure(edit) => {
                 notices.info("The lesson described the original components, so it was removed. Undo (↶) restores it.");
             }
-            Ok(()) if changes_structure(edit) && count_write_only_calls(editor.document()) > write_only_before => {
+            Ok(())
+                if changes_structure(edit)
+                    && count_write_only_calls(editor.document()) > count_write_only_calls(&before) =>
+            {
                 notices.info("Only writes go to the queue. Select the arrow to send it other requests.");
             }
             Ok(()) => {}
