@@ -14,7 +14,7 @@ fn main() -> Result<(), Error> {
         simulation.slow("stripe", factor)?;
         simulation.run_for(Micros::secs(20))?;
 
-        let failed = simulation.metric("errors")?.count;
+        let failed = simulation.metric("errors by reason")?.count;
         println!("{factor} times slower: p99 {}, {failed} errors", Micros(simulation.metric("response time")?.p99));
         errors.push(failed);
     }

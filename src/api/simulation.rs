@@ -123,7 +123,7 @@ impl Simulation {
         })
     }
 
-    /// Returns the statistics of a metric so far, such as `response time` or `errors`.
+    /// Returns the statistics of a metric so far, such as `response time` or `retries`.
     ///
     /// # Errors
     /// [`Error::Invalid`] if no component of the scenario reports this metric.

@@ -57,7 +57,7 @@ test("paste, break, fix and compare keeps the fault in both runs", async (t) => 
   await componentIs(page, "cart-api-3", "up");
   await componentIs(page, "postgres-1", "crashed");
   await page.locator("#compare").click();
-  await page.locator(".changes").getByText("cart-api: count 2 → 3").waitFor();
+  await page.locator(".changes").getByText("cart-api: replicas 2 → 3").waitFor();
   assert.equal(await page.locator(".changes span").count(), 1);
 });
 

@@ -100,7 +100,7 @@ fn measure(canvas: &HtmlCanvasElement, session: &Session, renderer: &Renderer, e
         _ if cover == StageCover::StepWithBar => (if height < 400 { 34.0 } else { 44.0 }, 0.0),
         _ if cover == StageCover::Step => (if height < 400 { 4.0 } else { 24.0 }, 0.0),
         // The notices of a comparison are beside the canvas.
-        _ if session.player().pinned().is_some() => (if embed { 0.0 } else { 48.0 } + SIDE_NAME_HEIGHT, 0.0),
+        _ if !embed && session.player().pinned().is_some() => (48.0 + SIDE_NAME_HEIGHT, 0.0),
         _ if embed => (0.0, 0.0),
         (..480, ..330) => (54.0, 6.0),
         (..480, _) => (54.0, 48.0),

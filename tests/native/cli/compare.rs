@@ -28,7 +28,7 @@ fn several_seeds_give_medians_and_say_which_changes_are_significant() {
     let args = ["compare", DESIGN, "--set-b", "api.count=1", "--until", "3s", "--seeds", "6"];
     let seeds = &faultline(&[&args[..], &["--json"]].concat()).json()["seeds"];
     let row = |name: &str| seeds["medians"].as_array().unwrap().iter().find(|row| row["name"] == name).unwrap();
-    assert_eq!((seeds["count"].as_u64(), row("Requests: offered")["significant"].as_bool()), (Some(6), Some(false)));
+    assert_eq!((seeds["count"].as_u64(), row("Goodput")["significant"].as_bool()), (Some(6), Some(false)));
     faultline(&["compare", DESIGN, "--seeds", "0"]).expect(2, &["--seeds"]);
 }
 

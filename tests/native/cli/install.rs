@@ -39,7 +39,10 @@ fn repository_has_exactly_one_binary() {
         let json =
             stdout(cargo().args(["metadata", "--no-deps", "--format-version=1", "--manifest-path"]).arg(manifest));
         let metadata: serde_json::Value = serde_json::from_str(&json).unwrap();
-        let targets = metadata["packages"][0]["targets"].as_array().expect("targets");
+        let mut packages = metadata["packages"].as_array().expect("packages").iter();
+        let package =
+            packages.find(|package| package["manifest_path"].as_str() == manifest.to_str()).expect("its package");
+        let targets = package["targets"].as_array().expect("targets");
         // A binary that requires a feature is not installed.
         let installed =
             targets.iter().filter(|target| target["kind"][0] == "bin" && target["required-features"].is_null());

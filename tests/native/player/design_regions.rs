@@ -86,7 +86,7 @@ fn the_users_of_a_lost_region_survive_and_their_errors_count() {
     let statuses = ["clients-1", "balancer-1", "api-1", "api-2"].map(|name| status(&player, name));
     assert_eq!(statuses, [Status::Up, Status::Crashed, Status::Crashed, Status::Up]);
     // 100 requests per second, each failing after its timeout of 2 s.
-    assert!((350..450).contains(&sample_count(player.timeline(), "errors")));
+    assert!((350..450).contains(&sample_count(player.timeline(), "errors by reason")));
 }
 
 #[test]
