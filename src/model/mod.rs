@@ -17,7 +17,7 @@ mod verdict;
 mod wire;
 
 pub(crate) use advice::{Advisor, Site};
-pub use check::{Check, CheckKind, Violation};
+pub use check::{Check, CheckKind, Violation, ViolationKind};
 pub use event::{Event, OpPhase, OpValue, writes};
 pub(crate) use kind::FixedSetting;
 pub use kind::{ComponentKind, Glyph, KindInfo, SettingError, Settings};
