@@ -108,13 +108,19 @@ fn templates() -> String {
 fn glossary() -> String {
     const PATH: &str = "static/glossary.toml";
     println!("cargo:rerun-if-changed={PATH}");
-    let text = fs::read_to_string(PATH).unwrap_or_else(|error| panic!("{PATH}: {error}"));
-    let glossary: Value = toml::from_str(&text).unwrap_or_else(|error| panic!("{PATH}: {error}"));
+    let mut glossary = read_toml(Path::new(PATH));
+    for path in system_files().iter().filter(|path| path.ends_with("metrics.toml")) {
+        for (name, definition) in read_toml(path).as_object().into_iter().flatten() {
+            let entry = &mut glossary["metrics"][name];
+            assert!(entry.is_null(), "{}: {name} is defined twice; define a shared metric in {PATH}", path.display());
+            *entry = definition.clone();
+        }
+    }
     let table = |key: &str| {
         let mut entries: Vec<_> = glossary[key].as_object().into_iter().flatten().collect();
         entries.sort_by_key(|(name, _)| name.to_lowercase());
         let term = |(name, definition): (&String, &Value)| {
-            let definition = definition.as_str().unwrap_or_else(|| panic!("{PATH}: {name} must be a string"));
+            let definition = definition.as_str().unwrap_or_else(|| panic!("the definition of {name} must be a string"));
             format!("Term {{ name: {name:?}, definition: {definition:?} }},\n")
         };
         format!(
@@ -134,11 +140,28 @@ fn documents(folder: &str) -> Vec<(PathBuf, Value)> {
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
     paths.sort();
     let parse = |path: PathBuf| {
-        let text = fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-        let document = toml::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let document = read_toml(&path);
         (path, document)
     };
     paths.into_iter().map(parse).collect()
+}
+
+/// Lists the files at the top of each system's folder, sorted by path.
+fn system_files() -> Vec<PathBuf> {
+    const FOLDER: &str = "src/systems";
+    println!("cargo:rerun-if-changed={FOLDER}");
+    let list = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut paths: Vec<PathBuf> = list(FOLDER.into()).flat_map(list).collect();
+    paths.sort();
+    paths
+}
+
+fn read(path: &Path) -> String {
+    fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+fn read_toml(path: &Path) -> Value {
+    toml::from_str(&read(path)).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
 fn write(name: &str, source: &str) {
@@ -151,7 +174,7 @@ macro_rules! lucide {
     ($($name:ident),*) => { [$((stringify!($name), icondata_lu::$name.data)),*] };
 }
 
-/// The source that src/scene/icons.rs includes.
+/// The source that src/model/icon.rs includes.
 fn icons() -> String {
     #[rustfmt::skip]
     let icons = lucide![
@@ -164,10 +187,14 @@ fn icons() -> String {
     let constant = |(name, elements): (&str, &str)| {
         let lines = elements.split('<').filter_map(path_data).flat_map(|data| flatten(&data));
         let lines: Vec<String> = lines.map(|line| format!("&{line:?}")).collect();
-        format!("pub const {}: Icon = Icon(&[{}]);\n", &name[2..], lines.join(", "))
+        format!("pub const {}: Icon = Icon(&[{}]);\n", name, lines.join(", "))
     };
+    let mut constants = icons.map(|(name, elements)| constant((&name["Lu".len()..], elements))).concat();
+    for path in system_files().iter().filter(|path| path.extension().is_some_and(|extension| extension == "svg")) {
+        constants += &constant((&path.file_stem().unwrap_or_default().to_string_lossy(), &read(path)));
+    }
     let allow = "#[allow(non_upper_case_globals, dead_code, reason = \"Lucide's names; only the page has tools\")]";
-    format!("{allow}\nimpl Icon {{\n{}}}\n", icons.map(constant).concat())
+    format!("{allow}\nimpl Icon {{\n{constants}}}\n")
 }
 
 /// Converts an SVG element, given without its `<`, to path data.

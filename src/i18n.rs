@@ -20,14 +20,6 @@ pub fn set_catalog(catalog: Option<Catalog>) {
     CATALOG.set(catalog);
 }
 
-/// Runs `action` without a catalog, for code that compares the text that it formats.
-pub(crate) fn in_english<T>(action: impl FnOnce() -> T) -> T {
-    let catalog = CATALOG.take();
-    let result = action();
-    CATALOG.set(catalog);
-    result
-}
-
 /// Formats like `format!`, with the catalog's translation of the template and of each argument.
 ///
 /// A translation refers to an argument by the name that the template gives it, or by its position: `{0}`.
@@ -45,6 +37,39 @@ macro_rules! tr_count {
             count => tr!($plural, count $($arguments)*),
         }
     };
+}
+
+/// Like `tr!`, but returns a [`Phrase`].
+macro_rules! phrase {
+    ($template:literal $($arguments:tt)*) => {
+        faultline_macros::apply_template!($crate::i18n::Phrase::new, $template $($arguments)*)
+    };
+}
+
+/// A template with its arguments, for a name that documents refer to in English and people read in their language.
+pub(crate) struct Phrase {
+    template: &'static str,
+    arguments: Vec<String>,
+}
+
+impl Phrase {
+    #[inline(never)]
+    pub fn new(template: &'static str, arguments: &[&dyn Display]) -> Phrase {
+        Phrase { template, arguments: arguments.iter().map(ToString::to_string).collect() }
+    }
+
+    pub fn untranslated(&self) -> String {
+        fill(self.template, &self.arguments())
+    }
+
+    /// Returns the text to show. Without arguments it is a fixed text, which the UI translates as it shows it.
+    pub fn displayed(&self) -> String {
+        if self.arguments.is_empty() { self.untranslated() } else { translate(self.template, &self.arguments()) }
+    }
+
+    fn arguments(&self) -> Vec<&dyn Display> {
+        self.arguments.iter().map(|argument| argument as &dyn Display).collect()
+    }
 }
 
 /// Fills in a template's translation, or else the template. There is one argument per placeholder.

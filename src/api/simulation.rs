@@ -106,7 +106,7 @@ impl Simulation {
             name: node.name.to_string(),
             kind: node.kind,
             status: node.status,
-            role: Vocabulary::Role.standard(&node.appearance().role).into_owned(),
+            role: Vocabulary::Role.standard(&crate::model::untranslated_role(node)).into_owned(),
             queue_len: node.queue_len(),
         })
     }

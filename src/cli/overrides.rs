@@ -46,7 +46,7 @@ pub fn override_fields(mut document: Table, overrides: &Table) -> Result<String,
             }
             is_found = true;
             if let Some(setting) = field.strip_prefix("call.").filter(|_| list == "links") {
-                let names = crate::systems::traffic::call_settings_kind();
+                let names = crate::common::calls::call_settings_kind();
                 let released = |name: &str| names.field(name).map_or(name, |field| field.name).to_owned();
                 let call = entry.entry("call").or_insert_with(|| Value::Table(Table::new()));
                 let call = call.as_table_mut().ok_or("call: expected a table")?;

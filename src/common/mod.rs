@@ -5,6 +5,7 @@
 
 pub mod backoff;
 pub mod balancing;
+pub(crate) mod calls;
 pub mod chat_log;
 pub mod chat_store;
 pub(crate) mod check_support;

@@ -17,6 +17,7 @@
 
 use std::collections::VecDeque;
 
+use crate::model::TimerKind;
 use crate::sim::{Micros, NodeId, Port, SkipIfDefault, SortedMap, Time, Unhashed};
 
 use super::backoff::{Backoff, Jitter};
@@ -24,6 +25,11 @@ use super::balancing::{BalancingConfig, BalancingPolicy, BalancingRule, BreakerT
 use super::failure::{FailureReason, RequestResult};
 use super::request::{Message, RequestMeta};
 use super::token_bucket::TokenBucket;
+
+pub(crate) const TIMEOUT_TIMER: TimerKind = TimerKind::named("timeout");
+pub(crate) const RETRY_TIMER: TimerKind = TimerKind::named("retry");
+pub(crate) const HEDGE_TIMER: TimerKind = TimerKind::named("hedge");
+pub(crate) const RETRY_TIMERS: &[TimerKind] = &[TIMEOUT_TIMER, RETRY_TIMER, HEDGE_TIMER];
 
 /// The maximum number of open calls. Further calls fail immediately.
 pub const MAX_CALLS: usize = 1_000_000;
@@ -102,9 +108,9 @@ pub enum Timer {
 impl Timer {
     pub fn name(&self) -> &'static str {
         match self {
-            Timer::Expired(_) => "timeout",
-            Timer::Again(_) => "retry",
-            Timer::Hedge(_) => "hedge",
+            Timer::Expired(_) => TIMEOUT_TIMER.name,
+            Timer::Again(_) => RETRY_TIMER.name,
+            Timer::Hedge(_) => HEDGE_TIMER.name,
             Timer::Over(_) => "deadline",
             Timer::WaitLimit(_) => "wait limit",
         }

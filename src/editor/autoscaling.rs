@@ -1,8 +1,9 @@
 //! Attaches an autoscaler to a service or a group of workers.
 
+use crate::common::calls::can_scale;
+use crate::model::CallRole;
 use crate::scenario::Tree;
 use crate::scenario::schema::{self, Schema};
-use crate::systems::scaling::can_scale;
 
 use super::design::{group_index, parse, text};
 use super::path::{self, items};
@@ -39,7 +40,7 @@ pub(super) fn attach(tree: &mut Tree, autoscaler: &str, scaled: &str) {
     if number(tree, &format!("{own}.config.most")).is_some_and(|max| max <= count) {
         path::set(tree, &format!("{own}.config.most"), count.saturating_mul(2).to_tree());
     }
-    if path::text(tree, &format!("{target}.kind")) == "consumer" {
+    if CallRole::of(path::text(tree, &format!("{target}.kind"))) == CallRole::Worker {
         path::set(tree, &format!("{own}.config.metric"), text("queue-depth"));
     }
     if path::get(tree, &format!("{target}.startup")).is_none() {

@@ -4,7 +4,6 @@
 use crate::model::{CHECKS, CheckKind, Family, KINDS, KindInfo, find_kind};
 use crate::scenario::{Tree, builtin, builtins};
 use crate::sim::CompactSort;
-use crate::systems::traffic::SERVING_KINDS;
 
 use super::references::{DraftGroup, draft_groups, link_index, property_name};
 use super::{Editor, Preset, defaults, path};
@@ -43,15 +42,6 @@ const FAMILIES: [(Family, &str); 5] = [
     (Family::Control, "Coordination and control"),
 ];
 
-/// Pairs of a kind and another kind that it requires.
-const REQUIRED_KINDS: [(&str, &str); 5] = [
-    ("kv-replica", "view-manager"),
-    ("chain-node", "chain-master"),
-    ("consumer", "ledger"),
-    ("tx-participant", "tx-coordinator"),
-    ("saga-service", "saga-coordinator"),
-];
-
 /// Returns whether two kinds exchange messages.
 pub fn are_compatible(a: &KindInfo, b: &KindInfo) -> bool {
     a.talks_to.contains(&b.name) || b.talks_to.contains(&a.name)
@@ -79,7 +69,7 @@ fn are_linked(tree: &Tree, a: &str, b: &str) -> bool {
 
 /// Returns the groups that can serve requests forwarded by `caller`, among itself and those linked to it.
 pub(super) fn possible_backends<'t>(tree: &'t Tree, caller: &str) -> Vec<&'t str> {
-    let serves = |group: &DraftGroup| group.kind.is_some_and(|kind| SERVING_KINDS.contains(&kind.name));
+    let serves = |group: &DraftGroup| group.kind.is_some_and(|kind| kind.call_role.serves_requests());
     let is_reachable = |group: &DraftGroup| group.name == caller || are_linked(tree, caller, group.name);
     draft_groups(tree)
         .into_iter()
@@ -166,16 +156,13 @@ impl Editor {
         if neighbors.is_empty() {
             return Some(("Not connected to a compatible component. Add one:", compatible_kinds(kind).collect()));
         }
-        let required = REQUIRED_KINDS
-            .iter()
-            .filter(|(dependent, other)| *dependent == kind.name && neighbors.iter().all(|kind| kind.name != *other));
-        let required: Vec<&'static KindInfo> =
-            required.filter_map(|(_, other)| crate::model::find_kind(other)).collect();
+        let missing = kind.required_peer.filter(|peer| neighbors.iter().all(|kind| kind.name != *peer));
+        let required: Vec<&'static KindInfo> = missing.and_then(find_kind).into_iter().collect();
         if !required.is_empty() {
             return Some(("A required component is missing. Add it:", required));
         }
         // Only some kinds need consumers: a queue does, but a server handles its requests itself.
-        let serves = |other: &KindInfo| SERVING_KINDS.contains(&other.name) || other.name == kind.name;
+        let serves = |other: &KindInfo| other.call_role.serves_requests() || other.name == kind.name;
         let is_consumer = |other: &&'static KindInfo| other.family == Family::Work && !serves(other);
         let consumers: Vec<&'static KindInfo> = compatible_kinds(kind).filter(is_consumer).collect();
         let lacks_consumer =
@@ -216,7 +203,7 @@ impl Editor {
         });
         let mut links: Vec<String> = linked.map(|index| compatible[index].to_owned()).collect();
         // A peer-to-peer kind needs several members and a link within the group.
-        let is_peer_to_peer = kind.talks_to.contains(&kind.name) && !SERVING_KINDS.contains(&kind.name);
+        let is_peer_to_peer = kind.talks_to.contains(&kind.name) && !kind.call_role.serves_requests();
         if is_peer_to_peer {
             links.push(name.clone());
         }

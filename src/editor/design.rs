@@ -1,10 +1,9 @@
 //! The edits that the canvas makes to an architecture, and the short forms for a selected component or arrow.
 
-use crate::model::{KindInfo, find_kind};
+use crate::common::calls::{can_scale, why_cannot_call};
+use crate::model::{CallRole, KindInfo, find_kind};
 use crate::scenario::schema::Schema;
 use crate::scenario::{Tree, name_error};
-use crate::systems::scaling::can_scale;
-use crate::systems::traffic::{has_call_settings, is_job_source, why_cannot_call};
 
 use super::palette::Preset;
 use super::path::items;
@@ -159,14 +158,13 @@ pub(super) fn add_call(tree: &mut Tree, from: &str, to: &str) {
     let (Some(caller), Some(callee)) = (kind_of(tree, from), kind_of(tree, to)) else { return };
     let has_writes = items(tree, "groups").iter().any(|group| path::get(group, "config.write_fraction").is_some());
     let mut call = parse(r#"{"timeout":"500ms","retries":0,"backoff":"full"}"#);
-    match callee.name {
-        _ if !has_call_settings(caller) => call = parse("{}"),
-        "cache" => path::set(&mut call, "timeout", text("1s")),
-        "sql-database" => {
+    match callee.call_role {
+        _ if !caller.call_role.has_call_settings() => call = parse("{}"),
+        CallRole::Database => {
             path::set(&mut call, "requests", text("cache-misses"));
             path::set(&mut call, "choice", text("nearest"));
         }
-        kind if is_job_source(kind) && has_writes => path::set(&mut call, "requests", text("writes")),
+        role if role.is_job_source() && has_writes => path::set(&mut call, "requests", text("writes")),
         _ => path::set(&mut call, "timeout", text("1s")),
     }
     let index = link_index(tree, from, to).unwrap_or_else(|| {
@@ -274,7 +272,8 @@ impl Editor {
     pub fn link_form(&self, a: &str, b: &str, names: &RunNames) -> Option<LinkForm> {
         let (links, index) = (items(self.tree(), "links"), link_index(self.tree(), a, b)?);
         let (path, (from, to), is_call) = (format!("links[{index}]"), link_ends(&links[index]), is_call(&links[index]));
-        let has_own_settings = is_call && kind_of(self.tree(), from).is_some_and(has_call_settings);
+        let has_own_settings =
+            is_call && kind_of(self.tree(), from).is_some_and(|kind| kind.call_role.has_call_settings());
         let mut rows = self.rows_at(&path, names);
         let mut featured = Vec::new();
         if is_call {
@@ -284,7 +283,8 @@ impl Editor {
                 false => (format!("{group}.config"), Some(self.rows_at(&group, names))),
             };
             let source = shared.as_mut().unwrap_or(&mut rows);
-            let has_pool = has_own_settings && kind_of(self.tree(), to).is_some_and(|kind| kind.name == "sql-database");
+            let has_pool =
+                has_own_settings && kind_of(self.tree(), to).is_some_and(|kind| kind.call_role == CallRole::Database);
             featured.extend(
                 ARROW_SETTINGS
                     .iter()
@@ -321,7 +321,7 @@ impl Editor {
         let candidates =
             std::iter::once(preset.name.to_owned()).chain((2..).map(|number| format!("{}{number}", preset.name)));
         let name = candidates.into_iter().find(|name| group_index(self.tree(), name).is_none()).unwrap_or_default();
-        let is_clients = preset.kind == "generator";
+        let is_clients = new_kind.call_role == CallRole::Clients;
         let neighbor = insertion.neighbor.as_deref().and_then(|name| Some((name, kind_of(self.tree(), name)?)));
         let new = (&*name, new_kind);
         let scaled = neighbor.filter(|(_, kind)| can_scale(new_kind.name, kind.name));
@@ -337,7 +337,7 @@ impl Editor {
             let mut group = new_group(&name, preset);
             zones.iter().for_each(|zone| path::push(&mut group, "zones", text(zone)));
             // A node's arrivals depend on its ID. Clients come first, so that no other edit changes them.
-            let is_client = |group: &&Tree| path::text(group, "kind") == "generator";
+            let is_client = |group: &&Tree| CallRole::of(path::text(group, "kind")) == CallRole::Clients;
             let index = items(tree, "groups").iter().take_while(|group| !is_clients || is_client(group)).count();
             match path::list_mut(tree, "groups") {
                 Some(groups) => groups.insert(index, group),
@@ -368,7 +368,7 @@ impl Editor {
         }
         let has_caller = self.last_valid.calls().any(|(_, callee)| callee == from);
         // An arrow from an idle worker to a queue means that it should consume from it.
-        let (from, to) = if caller.name == "consumer" && is_job_source(callee.name) && !has_caller {
+        let (from, to) = if caller.call_role == CallRole::Worker && callee.call_role.is_job_source() && !has_caller {
             (to, from)
         } else {
             (from, to)
@@ -382,9 +382,9 @@ impl Editor {
             Some(_)
                 if !is_linked
                     && are_compatible(caller, callee)
-                    && [caller, callee]
-                        .iter()
-                        .any(|kind| Preset::for_kind(kind.name).is_none() || kind.name == "autoscaler") =>
+                    && [caller, callee].iter().any(|kind| {
+                        Preset::for_kind(kind.name).is_none() || kind.call_role == CallRole::Autoscaler
+                    }) =>
             {
                 let link = Tree::Fields(vec![("between".into(), Tree::List(vec![text(from), text(to)]))]);
                 self.restructure(|tree| path::push(tree, "links", link));

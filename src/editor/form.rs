@@ -1,11 +1,11 @@
 //! Converts a part of the document to form rows, each with its control, value, suggestions and errors. The rows are
 //! derived from the schema and the component descriptions.
 
+use crate::common::calls::{CallConfig, call_settings_kind};
 use crate::scenario::schema::{FieldSpec, Presence, Schema, Shape};
 use crate::scenario::spelling::standard_key;
 use crate::scenario::{Problem, Tree, is_member_name};
 use crate::sim::{Config, Dist, Field, FieldKind, Value};
-use crate::systems::traffic::{CallConfig, call_settings_kind};
 
 use super::edits::shape_at;
 use super::references::{self, Reference, RunNames, self_labeled};

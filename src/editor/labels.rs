@@ -1,7 +1,7 @@
 //! The labels that the editor's forms give to settings, for use outside the editor.
 
+use crate::common::calls::call_settings_kind;
 use crate::model::KindInfo;
-use crate::systems::traffic::call_settings_kind;
 
 use super::design::{ARROW_SETTINGS, POOL_SETTINGS};
 use super::palette::Preset;

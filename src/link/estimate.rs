@@ -21,10 +21,11 @@ pub fn estimate_steps(document: &Document, at: Time) -> u64 {
     let mut rate = 0.0;
     for group in &document.groups {
         let mut request_rate = 0.0;
-        let fields = find_kind(&group.kind).map_or(&[][..], |kind| kind.fields());
-        let is_steady = group.config.get("shape").is_none_or(|shape| *shape == Value::text("steady"));
-        let rates = fields.iter().filter(|field| field.unit == "1/s" || field.unit == "Hz");
-        for field in rates.filter(|field| field.name != "peak_rate" || !is_steady) {
+        let kind = find_kind(&group.kind);
+        let fields = kind.map_or(&[][..], |kind| kind.fields());
+        let source = kind.and_then(|kind| kind.load_source);
+        let is_ignored = |name| source.is_some_and(|source| (source.ignores_rate)(&group.config, name));
+        for field in fields.iter().filter(|field| field.is_rate() && !is_ignored(field.name)) {
             let steps = document.load.iter().filter(|load| load.group == group.name && load.field == field.name);
             let steps = steps.flat_map(|load| &load.steps).map(|step| as_number(&step.value));
             let initial = group.config.get(field.name).map_or_else(|| as_number(&(field.default)()), as_number);

@@ -10,7 +10,29 @@ use crate::systems::membership::swim::{Incarnation, MemberStatus};
 
 use super::registry::{concat_unique, total_len};
 
+mod describe;
 pub mod writes;
+
+/// The event type of one system. It also has the inherent methods `name` and `sentence`, which [`Event`] forwards to.
+pub(crate) trait SystemEvent {
+    /// Every value that `name` returns.
+    const NAMES: &[&str];
+
+    /// Returns whether the event is one of the few that summarize a run, such as an election.
+    fn is_milestone(&self) -> bool {
+        false
+    }
+
+    /// Returns whether a failure detector has begun to suspect a node, which gets a mark on the timeline.
+    fn is_suspicion(&self) -> bool {
+        false
+    }
+
+    /// Returns the key and value that replace the event's sentence in JSON. The value may refer to nodes.
+    fn exported_field(&self) -> Option<(&'static str, String)> {
+        None
+    }
+}
 
 /// Defines [`Event`] from the registry: the events below, and one variant for each event type that a system lists.
 macro_rules! define_event {
@@ -220,8 +242,35 @@ macro_rules! define_event {
                 }
             }
 
-            /// The log line of a system's event, without its subject. `None` for the events that this module defines,
-            /// whose lines [`trace`](crate::trace) writes.
+            /// See [`SystemEvent::is_milestone`].
+            pub(crate) fn is_milestone(&self) -> bool {
+                match self {
+                    Event::Elected { .. } | Event::Serves { .. } | Event::Replacing { .. } => true,
+                    Event::Incarnated { incarnation } => incarnation.number > 0,
+                    $($($(Event::$variant(event) => event.is_milestone(),)+)?)*
+                    _ => self.is_suspicion(),
+                }
+            }
+
+            /// See [`SystemEvent::is_suspicion`].
+            pub(crate) fn is_suspicion(&self) -> bool {
+                match self {
+                    Event::Suspected { .. }
+                    | Event::Believes { from: None, standing: MemberStatus::Suspect | MemberStatus::Faulty, .. } => true,
+                    $($($(Event::$variant(event) => event.is_suspicion(),)+)?)*
+                    _ => false,
+                }
+            }
+
+            /// See [`SystemEvent::exported_field`].
+            pub(crate) fn exported_field(&self) -> Option<(&'static str, String)> {
+                match self {
+                    $($($(Event::$variant(event) => event.exported_field(),)+)?)*
+                    _ => None,
+                }
+            }
+
+            /// The log line of a system's event, without its subject. `None` for the events that this module defines.
             pub fn sentence(&self) -> Option<String> {
                 match self {
                     $($($(Event::$variant(event) => Some(event.sentence()),)+)?)*

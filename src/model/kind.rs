@@ -1,12 +1,13 @@
 //! Component kinds: what documents, the palette and the editor know about a component before it is placed.
 
+use crate::i18n::Phrase;
 use crate::sim::{Component, ComponentFactory, Config, Field, Machine, SortedMap, Template, Value};
-use crate::systems::recorded::process::RecordedProcess;
 
-use super::names::Spelling;
-use super::{Advisor, Family, Message, Metric};
+use super::names::{Spelling, StandardNames};
+use super::role::formatted_role;
+use super::{Advisor, CallRole, Family, FormattedRole, Icon, LoadSource, Message, Metric, Node, TimerKind};
 
-/// The icon of a component kind. The scene decides how to draw it.
+/// The general shape of a component kind, which selects its default icon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Glyph {
     Client,
@@ -90,6 +91,7 @@ pub struct KindInfo {
     /// Returns the default machine.
     pub machine: fn() -> Machine,
     /// The name of the kind that implements it, which differs from its own for a [variant](KindInfo::variant).
+    #[cfg(test)]
     pub(crate) component: &'static str,
     /// See [`ComponentKind::IS_TEST_HARNESS`].
     pub(crate) is_test_harness: bool,
@@ -101,6 +103,19 @@ pub struct KindInfo {
     build: BuildFn,
     factory: fn() -> ComponentFactory<Message>,
     pub(crate) advisor: &'static Advisor,
+    /// The position of its system in the registry.
+    pub(crate) system: usize,
+    /// Replaces the icon of its glyph.
+    pub(crate) icon: Option<Icon>,
+    pub(crate) retry_timers: &'static [TimerKind],
+    pub(crate) standard_names: StandardNames,
+    pub(crate) required_peer: Option<&'static str>,
+    pub(crate) call_role: CallRole,
+    pub(crate) backend_rule: Option<fn(&Settings) -> bool>,
+    pub(crate) load_source: Option<&'static LoadSource>,
+    pub(crate) formatted_role: Option<fn(&Node) -> Option<Phrase>>,
+    /// Whether it replays a process of a recorded trace.
+    pub(crate) is_replayer: bool,
 }
 
 /// Settings by name, as a document gives them.
@@ -128,6 +143,7 @@ impl KindInfo {
             events: C::EVENTS,
             roles: C::ROLES,
             machine: C::machine,
+            #[cfg(test)]
             component: C::KIND,
             is_test_harness: C::IS_TEST_HARNESS,
             writes_unique_values: false,
@@ -137,6 +153,16 @@ impl KindInfo {
             build: build::<C>,
             factory: ComponentFactory::of::<C>,
             advisor: &Advisor::SILENT,
+            system: 0,
+            icon: None,
+            retry_timers: &[],
+            standard_names: &[],
+            required_peer: None,
+            call_role: CallRole::None,
+            backend_rule: None,
+            load_source: None,
+            formatted_role: None,
+            is_replayer: false,
         }
     }
 
@@ -152,6 +178,50 @@ impl KindInfo {
 
     pub(crate) const fn with_unique_values(self) -> KindInfo {
         KindInfo { writes_unique_values: true, ..self }
+    }
+
+    /// Gives the kind its own icon.
+    pub(crate) const fn with_icon(self, icon: Icon) -> KindInfo {
+        KindInfo { icon: Some(icon), ..self }
+    }
+
+    /// Declares the timers that send a message again. The canvas marks such messages.
+    pub(crate) const fn with_retry_timers(self, retry_timers: &'static [TimerKind]) -> KindInfo {
+        KindInfo { retry_timers, ..self }
+    }
+
+    /// Declares the standard names of settings that were released under other names.
+    pub(crate) const fn with_standard_names(self, standard_names: StandardNames) -> KindInfo {
+        KindInfo { standard_names, ..self }
+    }
+
+    /// Declares a kind without which this one cannot work, so that the editor offers it.
+    pub(crate) const fn with_required_peer(self, required_peer: &'static str) -> KindInfo {
+        KindInfo { required_peer: Some(required_peer), ..self }
+    }
+
+    /// Declares the part that the kind plays in an architecture.
+    pub(crate) const fn with_call_role(self, call_role: CallRole) -> KindInfo {
+        KindInfo { call_role, ..self }
+    }
+
+    /// Declares the settings with which the kind needs a backend to serve requests.
+    pub(crate) const fn with_backend_rule(self, backend_rule: fn(&Settings) -> bool) -> KindInfo {
+        KindInfo { backend_rule: Some(backend_rule), ..self }
+    }
+
+    /// Declares that the kind generates requests.
+    pub(crate) const fn with_load_source(self, load_source: &'static LoadSource) -> KindInfo {
+        KindInfo { load_source: Some(load_source), ..self }
+    }
+
+    /// Declares that the role of `C`, the kind's component, contains values.
+    pub(crate) const fn with_formatted_role<C: FormattedRole>(self) -> KindInfo {
+        KindInfo { formatted_role: Some(formatted_role::<C>), ..self }
+    }
+
+    pub(crate) const fn replayer(self) -> KindInfo {
+        KindInfo { is_replayer: true, ..self }
     }
 
     /// Declares the settings that cannot be changed during a run.
@@ -178,7 +248,7 @@ impl KindInfo {
 
     /// Returns whether users can place this kind. A trace replayer would do nothing without its trace.
     pub fn is_placeable(&self) -> bool {
-        self.name != RecordedProcess::KIND
+        !self.is_replayer
     }
 
     /// Declares how the kind explains that it, or one of its settings, has no effect.

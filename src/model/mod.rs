@@ -5,27 +5,42 @@
 //! connected to any other.
 
 mod advice;
+mod call_role;
 mod check;
 mod event;
+mod icon;
 mod kind;
+mod load_source;
 mod message;
 mod metric;
 pub mod names;
+mod operation_step;
+pub(crate) mod preset;
 mod registry;
+mod role;
 pub mod state;
+mod timer;
 mod verdict;
 mod wire;
 
 pub(crate) use advice::{Advisor, Site};
+pub(crate) use call_role::CallRole;
 pub use check::{Check, CheckKind, Violation};
+pub(crate) use event::SystemEvent;
 pub use event::{Event, OpPhase, OpValue, writes};
+pub(crate) use icon::Icon;
 pub(crate) use kind::FixedSetting;
 pub use kind::{ComponentKind, Glyph, KindInfo, SettingError, Settings};
+pub(crate) use load_source::LoadSource;
 pub use message::Message;
 pub(crate) use metric::{MESSAGE_COUNTERS, engine_metrics};
 pub use metric::{Metric, Unit, metric_unit};
+pub(crate) use operation_step::OperationStep;
+pub(crate) use preset::Preset;
 pub(crate) use registry::System;
 pub use registry::{CHECKS, KINDS, find_kind};
+pub(crate) use role::{FormattedRole, untranslated_role};
+pub(crate) use timer::TimerKind;
 pub(crate) use verdict::{DISK_LOSS_REASON, LimitTracker};
 pub use verdict::{Inconclusive, OverallVerdict, Verdict};
 pub use wire::{Family, MessageRole, WireMessage};

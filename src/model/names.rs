@@ -11,6 +11,9 @@ use crate::sim::{Field, FieldKind, Value, read_flag, read_number};
 
 use super::KindInfo;
 
+/// Pairs of a released name and its standard name.
+pub(crate) type StandardNames = &'static [(&'static str, &'static str)];
+
 /// One of the two spellings of a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Spelling {
@@ -107,8 +110,8 @@ fn spell_choice<'a>(field: &Field, choices: &[&'a str], text: &str, spelling: Sp
 impl KindInfo {
     /// Returns the standard name of a setting, given its released name.
     pub fn setting_name<'a>(&self, released: &'a str) -> &'a str {
-        let find = |kind: &str| tables::SETTINGS.iter().find(|entry| (entry.0, entry.1) == (kind, released));
-        find(self.component).or_else(|| find("*")).map_or(released, |entry| entry.2)
+        let mut names = self.standard_names.iter().chain(tables::SETTINGS);
+        names.find(|entry| entry.0 == released).map_or(released, |entry| entry.1)
     }
 
     /// Finds a setting by either of its names.
@@ -185,8 +188,13 @@ mod tests {
     #[test]
     fn every_table_entry_names_something() {
         let fields = || KINDS.iter().flat_map(|kind| kind.fields().iter().map(|field| (kind.name, field)));
-        for (kind, name, _) in tables::SETTINGS {
-            assert!(fields().any(|(owner, field)| [owner, "*"].contains(kind) && field.name == *name), "{kind}.{name}");
+        for (name, _) in tables::SETTINGS {
+            assert!(fields().any(|(_, field)| field.name == *name), "{name}");
+        }
+        for kind in KINDS {
+            for (name, _) in kind.standard_names {
+                assert!(kind.fields().iter().any(|field| field.name == *name), "{}.{name}", kind.name);
+            }
         }
         for (name, choice, _) in tables::CHOICES {
             let offers =

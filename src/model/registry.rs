@@ -4,9 +4,10 @@ use crate::check::GENERIC_CHECKS;
 use crate::systems::SYSTEMS;
 
 use super::state::StateView;
-use super::{CheckKind, KindInfo};
+use super::{CheckKind, KindInfo, OperationStep, Preset, Record};
 
-/// The components and checks that one system contributes.
+/// Everything that one system contributes. The page reads only lists that are derived from it at compile time, so a
+/// download leaves out the parts that it does not use.
 pub(crate) struct System {
     /// Each component with its ID, which fixes its position in [`KINDS`]. A link that adds a component replays by that
     /// position, so an ID never changes and a new component takes the next free one.
@@ -15,7 +16,28 @@ pub(crate) struct System {
     pub checks: &'static [CheckKind],
     /// What the state view and the canvas show of its components.
     pub view: StateView,
+    /// Its entries in the editor's palette, each with its position there.
+    pub presets: &'static [(usize, Preset)],
+    /// Finds the client operations in a run for `faultline cost`, if they are not plain key-value operations.
+    #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the command line measures costs"))]
+    pub operation_step: Option<fn(&Record) -> Option<OperationStep>>,
 }
+
+impl System {
+    pub const EMPTY: System =
+        System { components: &[], checks: &[], view: StateView::NONE, presets: &[], operation_step: None };
+}
+
+/// Each system's view, indexed by [`KindInfo::system`].
+pub(super) static VIEWS: [StateView; SYSTEMS.len()] = {
+    let mut views = [StateView::NONE; SYSTEMS.len()];
+    let mut system = 0;
+    while system < SYSTEMS.len() {
+        views[system] = SYSTEMS[system].view;
+        system += 1;
+    }
+    views
+};
 
 /// Every component kind, ordered by ID. The palette uses the same order.
 pub static KINDS: &[KindInfo] = &{
@@ -27,6 +49,7 @@ pub static KINDS: &[KindInfo] = &{
             let position = count_ids_below(*id);
             assert!(count_ids_below(*id + 1) == position + 1, "two components have the same ID");
             kinds[position] = *kind;
+            kinds[position].system = system;
             components = rest;
         }
         system += 1;

@@ -25,9 +25,9 @@ pub use widget::{
 };
 
 use crate::sim::{Micros, NodeId, Time, Value, fixed};
-use crate::systems::SYSTEMS;
 
-use super::{Message, Node, World, find_kind};
+use super::registry::VIEWS;
+use super::{KINDS, Message, Node, TimerKind, World, find_kind};
 
 /// How far back a panel looks in the log.
 pub const LOG_WINDOW_DURATION: Micros = Micros::secs(10);
@@ -37,6 +37,9 @@ pub(crate) const MAX_NAMED_TOKENS: usize = 16;
 
 /// The ID of the latency panel, which keeps its place when there is no room for all panels.
 pub(crate) const LATENCY_PANEL: &str = "latency";
+
+/// From this utilization on, a group limits throughput.
+pub(crate) const SATURATION_THRESHOLD: f32 = 0.85;
 
 /// One titled widget.
 #[derive(Clone, Debug, PartialEq)]
@@ -108,12 +111,14 @@ pub(crate) struct Badge {
     pub value: String,
     /// Replaces the node's role below its name.
     pub caption: Option<String>,
+    /// Replaces the caption where that has no room.
+    pub short_caption: String,
     /// Replaces the color of the node's family, which lesson text uses, to show an exceptional state or an owner.
     pub hue: Option<Hue>,
     /// Whether the node is filled with its color, as a leader is.
     pub solid: bool,
-    /// The name of the timer to draw as an arc.
-    pub timer: &'static str,
+    /// The timer to draw as an arc.
+    pub timer: Option<TimerKind>,
     /// How long a client has been waiting for a response.
     pub waiting: Option<Micros>,
     /// The next node of a chain, to which an arrow is drawn.
@@ -128,7 +133,12 @@ impl Badge {
     }
 
     pub fn caption(self, caption: impl Into<String>) -> Badge {
-        Badge { caption: Some(caption.into()), ..self }
+        Badge { caption: Some(caption.into()), short_caption: String::new(), ..self }
+    }
+
+    /// Sets a caption such as `balance 800`, which shrinks to its number.
+    pub fn numeric_caption(self, caption: String, number: impl ToString) -> Badge {
+        Badge { caption: Some(caption), short_caption: number.to_string(), ..self }
     }
 
     pub fn colored(self, hue: Hue, solid: bool) -> Badge {
@@ -157,17 +167,24 @@ pub(crate) struct StateView {
     pub message_label: fn(&Message) -> Option<String>,
     /// Creates the observers that keep what the panels need from the past.
     pub observers: fn() -> Vec<Box<dyn Observer>>,
+    /// Finds the [`bottleneck`] of an architecture.
+    pub bottleneck: fn(&Scope) -> Option<(u32, f32)>,
 }
 
 impl StateView {
-    pub const NONE: StateView =
-        StateView { panels: |_| Vec::new(), badge: |_, _| None, message_label: |_| None, observers: Vec::new };
+    pub const NONE: StateView = StateView {
+        panels: |_| Vec::new(),
+        badge: |_, _| None,
+        message_label: |_| None,
+        observers: Vec::new,
+        bottleneck: |_| None,
+    };
 }
 
 /// Returns the panels of every system in the world, most important first.
 pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
-    let systems = SYSTEMS.iter().filter(|system| system.components.iter().any(|(_, kind)| scope.has_kind(kind.name)));
-    let mut panels: Vec<Panel> = systems.flat_map(|system| (system.view.panels)(scope)).collect();
+    let views = views_with(&|kind| scope.has_kind(kind));
+    let mut panels: Vec<Panel> = views.iter().flat_map(|view| (view.panels)(scope)).collect();
     panels.extend(crate::common::panels::latency_panel(scope));
     panels.retain(|panel| !panel.widget.is_empty());
     for panel in &mut panels {
@@ -182,9 +199,22 @@ pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
         .collect()
 }
 
+/// Returns the template and utilization of the group that limits throughput, or would be the first to.
+pub(crate) fn bottleneck(scope: &Scope) -> Option<(u32, f32)> {
+    VIEWS.iter().find_map(|view| (view.bottleneck)(scope))
+}
+
+/// Returns the views of the systems that have a matching component kind, in registry order.
+fn views_with(is_match: &dyn Fn(&'static str) -> bool) -> Vec<&'static StateView> {
+    let mut is_present = vec![false; VIEWS.len()];
+    for kind in KINDS.iter().filter(|kind| is_match(kind.name)) {
+        is_present[kind.system] = true;
+    }
+    VIEWS.iter().zip(is_present).filter_map(|(view, is_present)| is_present.then_some(view)).collect()
+}
+
 fn view_of(kind: &str) -> StateView {
-    let system = SYSTEMS.iter().find(|system| system.components.iter().any(|(_, other)| other.name == kind));
-    system.map_or(StateView::NONE, |system| system.view)
+    find_kind(kind).map_or(StateView::NONE, |kind| VIEWS[kind.system])
 }
 
 /// Returns the badge function for a component kind.

@@ -396,7 +396,7 @@ pub(super) fn is_in_state(node: &crate::model::Node, state: &str) -> bool {
         "unsynced" => node.disk.forgets,
         "lying" => node.lies.is_some(),
         "skewed" => node.clock != crate::sim::Clock::default(),
-        role => crate::model::names::matches_role(&crate::i18n::in_english(|| node.appearance().role), role),
+        role => crate::model::names::matches_role(&crate::model::untranslated_role(node), role),
     }
 }
 

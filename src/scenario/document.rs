@@ -1,9 +1,9 @@
 //! The scenario document, which authors write in TOML and links carry as JSON. `docs/scenario.md` describes it for
 //! authors, and a test keeps the two consistent.
 
+use crate::common::calls::why_cannot_call;
 use crate::model::{KindInfo, Settings, find_kind};
 use crate::sim::{Discipline, Dist, Micros, SortedMap, Time};
-use crate::systems::traffic;
 use crate::trace::Stat;
 
 use super::schema::{keyword_schema, schema};
@@ -59,13 +59,11 @@ schema! {
     }
 }
 
-/// The component kind of every node in a recording.
-pub(super) const RECORDED_KIND: &str = "recorded";
-
 impl Document {
     /// Returns whether this replays a recording, which actions cannot change.
     pub fn is_recording(&self) -> bool {
-        !self.groups.is_empty() && self.groups.iter().all(|group| group.kind == RECORDED_KIND)
+        !self.groups.is_empty()
+            && self.groups.iter().all(|group| find_kind(&group.kind).is_some_and(|kind| kind.is_replayer))
     }
 
     /// Returns the names of the document's checks.
@@ -134,7 +132,7 @@ impl Document {
 
     /// Returns why the group `from` cannot call the group `to`, if it cannot.
     pub(crate) fn why_cannot_call(&self, from: &str, to: &str) -> Option<String> {
-        let by_kind = traffic::why_cannot_call(self.kind_of(from)?, self.kind_of(to)?);
+        let by_kind = why_cannot_call(self.kind_of(from)?, self.kind_of(to)?);
         let is_cycle = || {
             let mut reached = vec![to];
             while let Some((_, next)) = self.calls().find(|(a, b)| reached.contains(a) && !reached.contains(b)) {

@@ -1,4 +1,4 @@
-//! The terms and metrics of `static/glossary.toml`, which the build script compiles in.
+//! The terms and metrics of `static/glossary.toml` and each system's `metrics.toml`, which the build script compiles in.
 
 use crate::model::names::Vocabulary;
 

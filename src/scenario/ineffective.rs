@@ -1,9 +1,9 @@
 //! Finds the groups and settings that can have no effect, by asking each component kind's advisor.
 
+use crate::common::calls::{CallConfig, call_settings_kind};
 use crate::model::names::Spelling;
 use crate::model::{KindInfo, Message, Settings, Site, World, find_kind};
 use crate::sim::{Command, Config, Template, Value};
-use crate::systems::traffic::{CallConfig, call_settings_kind};
 
 use super::{Document, Group, Problem, SimAction};
 

@@ -16,6 +16,8 @@ mod builtin;
 mod checker;
 mod commands;
 mod condition;
+#[cfg(test)]
+mod declaration_tests;
 mod display_names;
 mod document;
 mod fault_plan;

@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
+use crate::common::calls::call_settings_kind;
 use crate::model::names::Spelling;
-use crate::model::{KINDS, KindInfo, Message, Settings, find_kind};
+use crate::model::{CallRole, KINDS, KindInfo, Message, Settings, find_kind};
 use crate::sim::{LinkProfile, MAX_ZONES, Machine, Micros, Template, Zone, Zones};
-use crate::systems::traffic::{call_settings_kind, is_replicated};
 
 use super::{Document, Group, LinkRule, Problem};
 
@@ -39,7 +39,7 @@ impl Document {
             }
         }
         for (index, template) in (0..).zip(&mut templates) {
-            if is_replicated(template.kind) && template.link_to(index).is_none() {
+            if CallRole::of(template.kind).is_replicated() && template.link_to(index).is_none() {
                 template.links.push((index, Rc::default()));
             }
         }

@@ -6,14 +6,13 @@ mod lesson;
 mod properties;
 mod zones;
 
-use crate::model::{KINDS, find_kind};
+use crate::common::calls::MAX_REPLICAS;
+use crate::model::{CallRole, KINDS, find_kind};
 use crate::sim::{
     Dist, FieldKind, FieldType, MAX_BANDWIDTH, MAX_DURATION, MAX_LINKS_PER_NODE, MAX_ZONES, PlainNumber, Shares,
     SortedMap,
 };
-use crate::systems::traffic::{MAX_REPLICAS, SERVING_KINDS, is_replicated};
 
-use super::document::RECORDED_KIND;
 use super::limits::{
     MAX_CONDITIONS, MAX_GROUPS, MAX_INITIAL_LINKS, MAX_INITIAL_NODES, MAX_LIST_LEN, MAX_MEMBERS,
     MAX_PROCESS_NAME_CHARS, MAX_TEXT_CHARS, name_error,
@@ -149,7 +148,7 @@ impl Document {
 
     fn check_group(&self, index: usize, reader: &mut Reader) {
         let group = &self.groups[index];
-        if group.kind != RECORDED_KIND {
+        if find_kind(&group.kind).is_none_or(|kind| !kind.is_replayer) {
             check_name("name", &group.name, reader);
         } else if !(1..=MAX_PROCESS_NAME_CHARS).contains(&group.name.chars().count())
             || group.name.contains(is_invisible)
@@ -168,7 +167,7 @@ impl Document {
         if self.groups[..index].iter().any(|other| other.name == group.name) {
             reader.report_in("name", &tr!("duplicate group name \"{}\"", excerpt(&group.name)));
         }
-        let max = if is_replicated(&group.kind) { MAX_REPLICAS } else { MAX_MEMBERS };
+        let max = if CallRole::of(&group.kind).is_replicated() { MAX_REPLICAS } else { MAX_MEMBERS };
         if group.count > max {
             reader.report_in("count", &tr!("expected up to {max}, found {}", group.count));
         }
@@ -220,11 +219,11 @@ impl Document {
     fn check_backend_order(&self, index: usize, reader: &mut Reader) {
         let group = &self.groups[index];
         let has_call = self.calls().any(|(from, to)| from == group.name || to == group.name);
-        if has_call || !crate::systems::traffic::needs_backend(&group.kind, &group.config) {
+        if has_call || !crate::common::calls::needs_backend(&group.kind, &group.config) {
             return;
         }
         let serves = |other: &&Group| {
-            SERVING_KINDS.contains(&&*other.kind)
+            CallRole::of(&other.kind).serves_requests()
                 && self.links.iter().any(|rule| rule.connects(&group.name, &other.name))
         };
         // The group itself counts as neither before nor after.
@@ -250,7 +249,7 @@ impl Document {
                 let linked = *name == group.name || self.links.iter().any(|rule| rule.connects(&group.name, name));
                 match self.groups.iter().find(|other| other.name == *name) {
                     None => reader.report_unknown_in(&path, "group", name, &mut self.group_names()),
-                    Some(other) if !SERVING_KINDS.contains(&&*other.kind) => {
+                    Some(other) if !CallRole::of(&other.kind).serves_requests() => {
                         reader.report_in(
                             &path,
                             &tr!("the group \"{name}\" cannot be a backend: a {} does not serve requests", other.kind),

@@ -1,9 +1,9 @@
 //! What an architecture adds to the canvas: arrowheads, the bottleneck, and the handles from which arrows are dragged.
 
+use crate::common::calls::has_call;
 use crate::model::find_kind;
-use crate::model::state::format_percent;
+use crate::model::state::{SATURATION_THRESHOLD, format_percent};
 use crate::sim::{NodeId, Status};
-use crate::systems::traffic::{SATURATION_THRESHOLD, can_call, has_call};
 
 use super::context::Scene;
 use super::display_list::{DisplayList, Target};
@@ -69,7 +69,9 @@ pub(super) fn draw_bottleneck(scene: &Scene, placer: &mut TextPlacer, layer: &mu
 pub(super) fn draw_handles(scene: &Scene, list: &mut DisplayList) {
     list.handles.clear();
     let templates = scene.world.templates().iter().enumerate().filter(|_| scene.view.designing);
-    for (index, _) in templates.filter(|(_, template)| find_kind(template.kind).is_some_and(can_call)) {
+    for (index, _) in
+        templates.filter(|(_, template)| find_kind(template.kind).is_some_and(|kind| kind.call_role.can_call()))
+    {
         let members = scene.world.members(index);
         let Some((id, sprite)) = members.get(members.len() / 2).and_then(|id| Some((*id, scene.sprite(*id)?))) else {
             continue;

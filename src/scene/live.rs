@@ -121,11 +121,11 @@ fn draw_node_state(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Nod
             arc(layer, turn, ColorRole::Muted);
         }
         Status::Up | Status::Paused => {
-            let name = badge.map_or("", |badge| badge.timer);
-            let timers = if name.is_empty() { Vec::new() } else { node.timers() };
+            let name = badge.and_then(|badge| badge.timer).map(|timer| timer.name);
+            let timers = if name.is_none() { Vec::new() } else { node.timers() };
             let next = timers
                 .iter()
-                .filter(|timer| timer.name == name && timer.due > now && timer.due.since(timer.set) >= MIN_TIMER)
+                .filter(|timer| Some(timer.name) == name && timer.due > now && timer.due.since(timer.set) >= MIN_TIMER)
                 .min_by_key(|timer| timer.due);
             if let Some(timer) = next {
                 arc(

@@ -47,13 +47,13 @@ mod view;
 #[cfg(test)]
 mod tests;
 
+#[cfg(target_arch = "wasm32")]
+pub(crate) use crate::model::Icon;
 pub use display_list::{DisplayList, Dot, Hit, HitArea, Mark, Target};
 pub(crate) use fit::node_radius;
 pub use geometry::{Point, bezier, clamp};
 pub(crate) use glyph::draw_star;
 pub use glyph::{draw as draw_glyph, glyph_for_kind};
-#[cfg(target_arch = "wasm32")]
-pub(crate) use icons::Icon;
 pub use layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};
 pub use layout::{Aspect, Heading, Layout, LayoutKind, MapArea, Plan, PlanGroup};
 pub(crate) use layout::{Focus, Stacking, region_of};

@@ -1,13 +1,12 @@
 //! A stacked group: one shape that stands for all of its members.
 
-use crate::model::{Node, World};
+use crate::model::{Icon, Node, World};
 use crate::sim::{NodeId, Status};
 
 use super::context::Scene;
 use super::geometry::Point;
 use super::glyph::{self, Sprite};
 use super::ground::is_degraded;
-use super::icons::Icon;
 use super::layer::{Dash, Layer, Pen, Text};
 use super::theme::ColorRole;
 

@@ -101,10 +101,8 @@ fn running_status(scene: &Scene, node: &Node, badge: Option<&Badge>) -> (String,
         return (long, if is_full { status } else { fault.to_owned() }, ColorRole::WarnText);
     }
     let is_unready = !appearance.ready && !appearance.role.is_empty();
-    // A caption such as "balance 800" keeps at least its number.
-    let is_caption = badge.is_some_and(|badge| badge.caption.as_ref() == Some(&status));
-    let number = status.split_once(' ').map(|(_, rest)| rest).filter(|rest| is_caption && rest.parse::<i64>().is_ok());
-    let short = number.unwrap_or_default().to_owned();
+    let shown_badge = badge.filter(|badge| badge.caption.as_ref() == Some(&status));
+    let short = shown_badge.map(|badge| badge.short_caption.clone()).unwrap_or_default();
     (status, short, if is_full || is_unready { ColorRole::WarnText } else { ColorRole::Muted })
 }
 

@@ -1,8 +1,7 @@
 //! Text measurement and truncation, without access to a font.
 
-use crate::model::{ComponentKind, World};
+use crate::model::{ComponentKind, World, find_kind};
 use crate::sim::NodeId;
-use crate::systems::recorded::process::RecordedProcess;
 
 /// The advance widths of the characters from space to tilde, in thousandths of the font size. They are Helvetica's,
 /// which system fonts resemble.
@@ -76,7 +75,7 @@ pub(crate) fn abbreviate(name: &str, size: f32, max_width: f32) -> String {
 pub(crate) fn node_label(world: &World, id: NodeId) -> String {
     let name = world.name(id);
     match world.node(id) {
-        Some(node) if node.kind == RecordedProcess::KIND => {
+        Some(node) if find_kind(node.kind).is_some_and(|kind| kind.is_replayer) => {
             distinguish(name, world.nodes().map(|(_, other)| &*other.name))
         }
         _ => name.to_owned(),

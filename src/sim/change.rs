@@ -90,6 +90,15 @@ impl NodeChange {
     pub const EVENT_NAMES: [&'static str; 9] =
         ["clock-set", "disk-changed", "disk-full", "disk-freed", "sync-lost", "sync-kept", "lying", "honest", "scaled"];
 
+    /// Describes a node after the change, whatever its state before.
+    pub(super) fn resulting_state(&self) -> String {
+        match self {
+            NodeChange::Full(false) => "has free disk space".to_owned(),
+            NodeChange::Lie { share: 0.0, .. } => "processes all of its work".to_owned(),
+            _ => self.sentence(),
+        }
+    }
+
     /// Describes the change for the log: `has a full disk`.
     pub fn sentence(&self) -> String {
         match self {

@@ -112,6 +112,16 @@ pub struct Field {
     pub choices: &'static [&'static str],
 }
 
+impl Field {
+    /// The unit with which `config!` declares a rate.
+    const PER_SECOND: &str = "1/s";
+
+    /// Returns whether the setting is a number of events per second.
+    pub(crate) fn is_rate(&self) -> bool {
+        self.unit == Self::PER_SECOND
+    }
+}
+
 /// The configuration of a component; write it with [`config!`](crate::config).
 pub trait Config: Clone + Default + 'static {
     /// Every field, in the order of its declaration.

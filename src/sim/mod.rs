@@ -16,6 +16,7 @@ mod digest;
 mod display_names;
 mod dist;
 mod link;
+mod mapped_port;
 mod memory;
 mod node;
 mod number;
@@ -46,6 +47,7 @@ pub(crate) use display_names::{DisplayName, DisplayNames, SettingTitle};
 pub(crate) use dist::short_branch_probability;
 pub use dist::{Dist, MAX_QUANTILES, OptionalDist};
 pub use link::{Link, LinkProfile, MAX_BANDWIDTH};
+pub(crate) use mapped_port::{MappedPort, PortMapping};
 pub use memory::{MemoryUsage, RC_HEADER_BYTES};
 pub(crate) use node::Rotation;
 pub use node::{

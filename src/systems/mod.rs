@@ -43,7 +43,7 @@ pub mod voting;
 /// - `messages` lists variants of [`Message`](crate::model::Message). Each type implements
 ///   [`WireMessage`](crate::model::WireMessage). The number is the variant's tag, which enters digests: it must be
 ///   unique and must never change.
-/// - `events` lists variants of [`Event`](crate::model::Event). Each type has `NAMES`, `name()` and `sentence()`.
+/// - `events` lists variants of [`Event`](crate::model::Event). Each type implements `SystemEvent`.
 ///
 /// The `mod` lines above stay outside the macro, because rustfmt skips modules that a macro declares.
 macro_rules! entries {

@@ -2,9 +2,8 @@
 
 use std::rc::Rc;
 
-use crate::model::{Event, Record, RecordKind, Violation};
+use crate::model::{Record, RecordKind, Violation};
 use crate::sim::{NodeChange, NodeId, RecordId, Time};
-use crate::systems::membership::swim::MemberStatus;
 
 use super::highlights::Highlights;
 
@@ -94,12 +93,7 @@ impl MarkTrack {
             | RecordKind::Hurried { .. }
             | RecordKind::Delayed { .. } => MarkKind::Change,
             RecordKind::Note(_) => MarkKind::News,
-            RecordKind::Fact(Event::Suspected { .. }) => MarkKind::Notice,
-            RecordKind::Fact(Event::Believes {
-                from: None,
-                standing: MemberStatus::Suspect | MemberStatus::Faulty,
-                ..
-            }) => MarkKind::Notice,
+            RecordKind::Fact(event) if event.is_suspicion() => MarkKind::Notice,
             _ => return,
         };
         self.add(Mark { at: record.at, kind, node: record.node, record: record.id });

@@ -2,9 +2,8 @@
 
 use crate::common::written_values::{name_command_values, name_values};
 use crate::model::names::{Spelling, Vocabulary, describe_value};
-use crate::model::{Event, Family, Message, OpPhase, Record, RecordKind, Unit, World, find_kind, metric_unit};
+use crate::model::{Family, KINDS, Message, Record, RecordKind, Unit, World, find_kind, metric_unit};
 use crate::sim::{DropReason, Micros, Payload, PlainNumber, format_time};
-use crate::systems::queue::protocol::label;
 
 /// Returns the released name of a record's kind, as used in conditions. Each kind of event has its own name.
 pub fn kind_name(kind: &RecordKind) -> &'static str {
@@ -126,7 +125,7 @@ pub fn is_notable(kind: &RecordKind) -> bool {
     match kind {
         RecordKind::Sent { .. } | RecordKind::Arrived { .. } => false,
         RecordKind::Duplicated { by_hand, .. } => *by_hand,
-        RecordKind::Fact(event) => MILESTONES.contains(&event.name()),
+        RecordKind::Fact(event) => event.is_milestone(),
         // Lost heartbeats would drown out their consequences.
         RecordKind::Lost { message, why: reason, .. } => {
             *reason == DropReason::Dropped || message.family() != Family::Control
@@ -135,33 +134,9 @@ pub fn is_notable(kind: &RecordKind) -> bool {
     }
 }
 
-/// The protocol events that are milestones of a run, by released name.
-const MILESTONES: &[&str] = &[
-    "elected",
-    "coordinates",
-    "enters-view",
-    "group-formed",
-    "in-doubt",
-    "serves",
-    "suspected",
-    "declared",
-    "refuted",
-    "replacing",
-    "sold",
-    "turned-away",
-    "diagnosed",
-    "ended",
-    "rolled-out",
-    "taken-back",
-    "rightly-blamed",
-    "wrongly-blamed",
-];
-
-/// Returns whether messages sent by a timer of this name are retries.
+/// Returns whether any component declares a timer of this name as one that sends a message again.
 pub fn is_retry_timer(timer: &str) -> bool {
-    // "retransmi" matches both "retransmit" and "retransmission".
-    ["retry", "retransmi"].iter().any(|name| timer.contains(name))
-        || matches!(timer, "hedge" | "backoff" | "unanswered" | "timeout")
+    KINDS.iter().any(|kind| kind.retries_on(timer))
 }
 
 /// Describes a record in one line, without its time.
@@ -246,91 +221,6 @@ fn describe_kind(record: &Record, world: &World) -> String {
                 Some(Unit::Count) | None => tr!("{node_name} measured {name} {value}"),
             }
         }
-        RecordKind::Fact(event) => describe_event(event, node_name, world),
-    }
-}
-
-fn describe_event(event: &Event, node_name: &str, world: &World) -> String {
-    match event {
-        Event::Accepted { text, conversation, .. } => {
-            tr!("{node_name} received an acknowledgment for “{text}” in conversation {conversation}")
-        }
-        Event::Stored { place: seq, conversation, .. } => {
-            tr!("{node_name} stored seq {seq} of conversation {conversation}")
-        }
-        Event::Joined { conversation, place: seq } => {
-            tr!("{node_name} joins conversation {conversation} after seq {seq}")
-        }
-        Event::Shown { text, conversation, place: seq, .. } => {
-            tr!("{node_name} displays “{text}”, seq {seq} of conversation {conversation}")
-        }
-        Event::Operation { step, op, key, value, result, .. } => {
-            let key = key.map_or(String::new(), |key| format!(" {key}"));
-            let value =
-                value.as_ref().map_or(String::new(), |value| format!(" {}", name_values(&value.to_string(), world)));
-            match (step, result) {
-                (OpPhase::Invoke, _) => tr!("{node_name} invokes {op}{key}{value}"),
-                (OpPhase::Ok, Some(false)) => tr!("{node_name}: {op}{key}{value} returned false"),
-                (OpPhase::Ok, _) => tr!("{node_name}: {op}{key}{value} succeeded"),
-                (OpPhase::Fail, _) => tr!("{node_name}: {op}{key}{value} failed"),
-                (OpPhase::Info, _) => tr!("{node_name}: {op}{key}{value} has an unknown outcome"),
-            }
-        }
-        Event::Kept { key, told: value, .. } => {
-            tr!("{node_name} stores {value} for key {key}", value = name_values(value, world))
-        }
-        Event::Serves { view, .. } => tr!("{node_name} starts serving in view {view}"),
-        Event::Answered { view, key, written: Some((_, position)) } => {
-            tr!("{node_name} acknowledges write {position} to key {key} in view {view}")
-        }
-        Event::Answered { view, key, written: None } => tr!("{node_name} replies for key {key} in view {view}"),
-        Event::Updated { number, update, .. } => tr!("{node_name}, update {number}: {update}"),
-        Event::Merged { seen, shown, .. } => {
-            let origins = seen.iter().map(|(node, count)| tr!("{count} from {}", world.name(*node)));
-            let set = shown.set.iter().map(u64::to_string).collect::<Vec<_>>().join(" ");
-            let register = shown.register.map_or(String::new(), |value| tr!(", register {value}"));
-            let origins = origins.collect::<Vec<_>>().join(", ");
-            tr!(
-                "{node_name} has merged updates ({origins}): counter {}, stock {}, set {{{set}}}{register}",
-                shown.counter,
-                shown.stock
-            )
-        }
-        Event::Suspected { node } => tr!("{node_name} suspects that {} has failed", world.name(*node)),
-        Event::Copied { from } => tr!("{node_name} completed a state transfer from {}", world.name(*from)),
-        Event::Books(ledger) => {
-            let holds = crate::systems::body::protocol::SUBSTANCES
-                .map(|substance| (substance.name(), ledger.holds.get(substance)));
-            let holds = holds.map(|(name, amount)| tr!("{name} {}", amount / 1_000));
-            tr!("{node_name} holds {}", holds.join(", "))
-        }
-        Event::Elected { term } => tr!("{node_name} is elected leader in term {term}"),
-        Event::Appended { index, entries, .. } => {
-            let last = index + (entries.len() as u64).saturating_sub(1);
-            let terms = entries.iter().map(|(term, _)| term.to_string()).collect::<Vec<_>>().join(", ");
-            match *index == last {
-                true => tr!("{node_name} appended entry {index} (term {terms})"),
-                false => tr!("{node_name} appended entries {index} to {last} (terms {terms})"),
-            }
-        }
-        Event::Restored { index, entries, .. } => {
-            tr!("{node_name} restored its log with {} entries after index {index}", entries.len())
-        }
-        Event::Applied { index, .. } => tr!("{node_name} applied entries up to index {index}"),
-        Event::Enqueued { item } => tr!("{node_name} enqueued {}", world.expand_names(&label(*item))),
-        Event::Worked { item } => tr!("{node_name} processed {}", world.expand_names(&label(*item))),
-        Event::Replacing { node } => tr!("{node_name} starts a replacement for {}", world.name(*node)),
-        Event::Listed { nodes } => tr!("{node_name} starts with {} other members in its membership list", nodes.len()),
-        Event::Believes { node, standing, incarnation, from } => {
-            let (member, status) = (world.name(*node), standing.label());
-            match from {
-                Some(from) => {
-                    tr!("{node_name} learns from {}: {member} {status}, incarnation {incarnation}", world.name(*from))
-                }
-                None => tr!("{node_name} marks {member} as {status}, incarnation {incarnation}"),
-            }
-        }
-        Event::Incarnated { incarnation } => tr!("{node_name} is alive in incarnation {incarnation}"),
-        _ => tr!("{node_name} {}", world.expand_names(&event.sentence().unwrap_or_default())),
+        RecordKind::Fact(event) => event.describe(node_name, world),
     }
 }

@@ -6,6 +6,8 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
+use faultline::model::KINDS;
+
 /// Each top-level module of `src` and the layers that it may import. `MODEL` is one layer, whose modules import
 /// each other.
 const LAYERS: &[(&str, &[&[&str]])] = &[
@@ -37,6 +39,19 @@ const BINARIES: &[&str] = &["src/main.rs", "src/embed.rs"];
 
 const MODEL: &[&str] = &["i18n", "sim", "model", "common", "systems", "check"];
 const BELOW_PLAYER: &[&str] = &["trace", "scenario", "editor", "timeline", "scene", "views", "link"];
+
+/// The path prefixes outside `src/systems` that may name a system.
+const MAY_NAME_SYSTEMS: &[&str] = &[
+    // Released paths of the systems' items.
+    "src/compat",
+    // The released variants of `Event` hold types of the systems.
+    "src/model/event",
+    // The importers write scripts for the `recorded` system.
+    "src/scenario/recording",
+    // The architecture builder's objectives and its first group are for particular components.
+    "src/editor/design.rs",
+    "src/editor/start.rs",
+];
 
 /// The modules that may do I/O: the browser in `ui`, files and the terminal in `cli`.
 const IO_MODULES: &[&str] = &["ui", "cli"];
@@ -246,6 +261,40 @@ fn check_layering(path: &str, text: &str) -> Vec<Finding> {
     findings
 }
 
+/// Generic code asks a system through the registry. It names neither a system's module nor one of its component kinds.
+fn check_system_names(path: &str, text: &str) -> Vec<Finding> {
+    let is_test = path.ends_with("tests.rs") || path.contains("/tests/") || path.contains("/random_designs/");
+    let is_exempt = MAY_NAME_SYSTEMS.iter().any(|prefix| path.starts_with(prefix));
+    if top_level_module(path).is_none_or(|module| module == "systems") || is_test || is_exempt {
+        return Vec::new();
+    }
+    let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+    let code = strip_comments_and_strings(text);
+    let message = |name: &str| format!("generic code names {name}: declare the fact in its `KindInfo` or `SYSTEM`");
+    let mut findings = Vec::new();
+    for offset in find_word(&code, "systems::") {
+        let names = first_segments(&code[offset + "systems::".len()..]);
+        let modules = names.iter().filter(|name| name.starts_with(char::is_lowercase) && *name != "registry");
+        findings.extend(modules.map(|name| (line_of(&code, offset), message(name))));
+    }
+    for (index, (line, code)) in text.lines().zip(code.lines()).enumerate() {
+        if line.contains('"') && !line.trim_start().starts_with("//") {
+            let kinds = KINDS.iter().filter(|kind| names_kind(line, code, kind.name));
+            findings.extend(kinds.map(|kind| (index + 1, message(kind.name))));
+        }
+    }
+    findings
+}
+
+/// Returns whether a line has a kind's name as a literal. `code` is the line without its literals. A plain word such as
+/// "queue" has other uses, so it counts only in a comparison, at the start of a match arm, or next to the word "kind".
+fn names_kind(line: &str, code: &str, kind: &str) -> bool {
+    let Some((before, after)) = line.split_once(&format!("\"{kind}\"")) else { return false };
+    let is_compared = before.ends_with("== ") || before.ends_with("!= ");
+    let starts_arm = after.contains("=>") && !before.contains(char::is_alphanumeric);
+    kind.contains('-') || is_compared || starts_arm || code.to_lowercase().contains("kind")
+}
+
 fn check_browser_apis(path: &str, text: &str) -> Vec<Finding> {
     if !path.starts_with("src/") || BINARIES.contains(&path) || top_level_module(path) == Some("ui") {
         return Vec::new();
@@ -441,6 +490,11 @@ fn modules_import_only_lower_layers() {
 }
 
 #[test]
+fn generic_code_names_no_system() {
+    assert_rule_holds(check_system_names);
+}
+
+#[test]
 fn browser_apis_are_used_only_in_ui() {
     assert_rule_holds(check_browser_apis);
 }
@@ -541,6 +595,22 @@ fn detects_layering_violations() {
     let findings = check_layering("src/games/mod.rs", "");
     assert!(findings.len() == 1 && findings[0].1.contains("new module"), "{findings:?}");
     assert_eq!(check_layering("src/main.rs", "faultline::ui::start(); crate::cli::main();"), []);
+}
+
+#[test]
+fn detects_system_names_in_generic_code() {
+    for (bad, good) in [
+        ("use crate::systems::raft::protocol;", "use crate::systems::SYSTEMS;"),
+        ("use crate::systems::{SYSTEMS, pbft};", "systems::registry!(define);"),
+        (r#"let names = ["raft-node"];"#, r#"// Such as "raft-node"."#),
+        (r#"name == "queue""#, r#"lines.push(("queue", length));"#),
+        (r#"("queue", _) => Icon::Inbox,"#, r#"Category::Queue => "queue","#),
+        (r#"find_kind("cache")"#, "find_kind(name)"),
+    ] {
+        assert_detects(check_system_names, "src/scene/icons.rs", bad, good);
+        assert_eq!(check_system_names("src/systems/chat/mod.rs", bad), []);
+        assert_eq!(check_system_names("src/scene/tests.rs", bad), []);
+    }
 }
 
 #[test]

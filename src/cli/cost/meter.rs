@@ -6,13 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::common::post::author_seq;
-use crate::model::{Event, Message, MessageRole, OpPhase, Record, RecordKind};
+use crate::model::{Event, Message, MessageRole, OpPhase, OperationStep, Record, RecordKind};
 use crate::scenario::{Run, SimAction, Sink};
 use crate::sim::{Micros, NodeId, Payload, RecordId, RngPurpose, RngStream, Time, Value};
-use crate::systems::chat::primary_backup::Message as History;
-use crate::systems::lease::protocol::{Message as Lease, SaleMessage};
-use crate::systems::{pbft, two_phase};
+use crate::systems::SYSTEMS;
 
 use super::suite::{Case, CrashSchedule, MESSAGE_DELAY, Suite, parse_document};
 
@@ -225,12 +222,12 @@ struct Meter {
     clients: BTreeMap<NodeId, ClientState>,
     /// The send times of in-flight responses, by send record.
     responses: BTreeMap<RecordId, Time>,
-    /// The outcomes in the in-flight responses to buyers, by send record.
-    sales: BTreeMap<RecordId, OpPhase>,
+    /// The outcomes that in-flight responses carry, by send record.
+    outcomes: BTreeMap<RecordId, OpPhase>,
     /// The server that last served any client.
     last_server: Option<NodeId>,
-    /// The number of messages that each chat user has written.
-    chat_counts: BTreeMap<NodeId, u64>,
+    /// The number of operations of each client that reports [`OperationStep::InvokedNext`].
+    invocations: BTreeMap<NodeId, u64>,
     /// Whether aborted transactions count as successes, and committed ones as failures.
     measures_aborts: bool,
     crash: Option<Crash>,
@@ -246,68 +243,62 @@ impl Sink for Meter {
             RecordKind::Sent { message, .. } => {
                 self.fault_free.counts.messages += 1;
                 self.fault_free.counts.bytes += u64::from(message.bytes());
-                if is_response(message) {
+                if matches!(message, Message::Kv(_)) && message.form() == MessageRole::Accept {
                     self.responses.insert(record.id, record.at);
-                }
-                match message {
-                    // A purchase starts with a lease request or, without leases, a read. A buyer makes one at a time.
-                    Message::Lease(Lease::Request { .. }) | Message::Sale(SaleMessage::Look { .. })
-                        if !self.pending.contains_key(&(record.node, 0)) =>
-                    {
-                        self.record_operation(record.node, 0, OpPhase::Invoke, true, record.at);
-                    }
-                    Message::Sale(SaleMessage::Sold { .. }) => drop(self.sales.insert(record.id, OpPhase::Ok)),
-                    Message::Sale(SaleMessage::Refused { .. }) => drop(self.sales.insert(record.id, OpPhase::Fail)),
-                    Message::History(History::Appended { .. }) => self.last_server = Some(record.node),
-                    _ => {}
                 }
             }
             RecordKind::Arrived { from, .. } => {
                 if let Some(sent) = self.responses.remove(&record.cause) {
                     self.clients.entry(record.node).or_default().last_response = Some((*from, sent));
                 }
-                if let Some(step) = self.sales.remove(&record.cause) {
+                if let Some(step) = self.outcomes.remove(&record.cause) {
                     self.record_operation(record.node, 0, step, true, record.at);
                 }
             }
             RecordKind::Lost { .. } => drop(self.responses.remove(&record.cause)),
             RecordKind::Written { .. } => self.fault_free.counts.writes += 1,
             RecordKind::Measure { name: "forced writes", .. } => self.fault_free.counts.forced_writes += 1,
-            RecordKind::Measure { name: "written", .. } => {
-                let number = self.chat_counts.entry(record.node).or_default();
-                *number += 1;
-                let number = *number;
-                self.record_operation(record.node, number, OpPhase::Invoke, true, record.at);
-            }
-            RecordKind::Fact(Event::Accepted { item, .. }) => {
-                self.record_operation(record.node, author_seq(*item), OpPhase::Ok, true, record.at);
-            }
             RecordKind::Fact(Event::Operation { process, step, op, .. }) => {
                 self.record_operation(record.node, *process, *step, *op != "read", record.at);
             }
-            RecordKind::Fact(Event::Transaction(event)) if event.tx.coordinator == record.node => {
-                let step = match event.step {
-                    two_phase::protocol::Step::Began { .. } => OpPhase::Invoke,
-                    two_phase::protocol::Step::Decided { commit, .. } if commit != self.measures_aborts => OpPhase::Ok,
-                    two_phase::protocol::Step::Decided { .. } => OpPhase::Fail,
-                    _ => return,
-                };
-                self.record_operation(record.node, event.tx.number, step, true, record.at);
-            }
             _ => {}
+        }
+        if let Some(step) = SYSTEMS.iter().find_map(|system| system.operation_step?(&record)) {
+            self.record_step(step, &record);
         }
     }
 }
 
-fn is_response(message: &Message) -> bool {
-    match message {
-        Message::Kv(response) => crate::model::WireMessage::form(response) == MessageRole::Accept,
-        Message::Pbft(response) => matches!(response, pbft::protocol::Message::Reply { .. }),
-        _ => false,
-    }
-}
-
 impl Meter {
+    fn record_step(&mut self, step: OperationStep, record: &Record) {
+        let (number, phase) = match step {
+            OperationStep::Invoked(number) => (number, OpPhase::Invoke),
+            OperationStep::InvokedNext => {
+                let count = self.invocations.entry(record.node).or_default();
+                *count += 1;
+                (*count, OpPhase::Invoke)
+            }
+            OperationStep::Succeeded(number) => (number, OpPhase::Ok),
+            OperationStep::Decided { number, commit } if commit != self.measures_aborts => (number, OpPhase::Ok),
+            OperationStep::Decided { number, .. } => (number, OpPhase::Fail),
+            OperationStep::RequestSent if self.pending.contains_key(&(record.node, 0)) => return,
+            OperationStep::RequestSent => (0, OpPhase::Invoke),
+            OperationStep::OutcomeSent(phase) => {
+                self.outcomes.insert(record.id, phase);
+                return;
+            }
+            OperationStep::ResponseSent => {
+                self.responses.insert(record.id, record.at);
+                return;
+            }
+            OperationStep::Served => {
+                self.last_server = Some(record.node);
+                return;
+            }
+        };
+        self.record_operation(record.node, number, phase, true, record.at);
+    }
+
     fn record_operation(&mut self, node: NodeId, number: u64, step: OpPhase, is_write: bool, at: Time) {
         let is_observed = self.observed_from.is_some();
         let client = self.clients.entry(node).or_default();

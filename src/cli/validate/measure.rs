@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use crate::cli::exact_stats::{DEPARTURE_METRICS, ExactStats, Sample, autocorrelation};
-use crate::model::World;
 use crate::model::names::Vocabulary;
+use crate::model::{Node, World, find_kind};
 use crate::scenario::{Document, Run};
 use crate::sim::{Micros, Time};
 use crate::trace::Metrics;
@@ -64,7 +64,7 @@ fn derived_quantity(
         // Arrivals, minus departures, minus the requests that the generators report as outstanding.
         "unaccounted" => {
             let departures: u64 = stats.departures.iter().sum();
-            stats.arrivals as f64 - departures as f64 - sum_displayed(world, "in the system") as f64
+            stats.arrivals as f64 - departures as f64 - outstanding_requests(world) as f64
         }
         // Little's law: ∫ N(t) dt minus the sum of all response times, in microseconds. The run must end empty.
         "little" => {
@@ -77,11 +77,9 @@ fn derived_quantity(
     }))
 }
 
-/// Sums the value labeled `name` over the displayed state of all load generators.
-fn sum_displayed(world: &World, name: &str) -> u64 {
-    let lines =
-        world.nodes().filter(|(_, node)| node.kind == "generator").flat_map(|(_, node)| node.appearance().lines);
-    lines.filter(|(line, _)| *line == name).filter_map(|(_, value)| value.parse::<u64>().ok()).sum()
+fn outstanding_requests(world: &World) -> usize {
+    let count = |node: &Node| Some((find_kind(node.kind)?.load_source?.outstanding_requests)(node));
+    world.nodes().filter_map(|(_, node)| count(node)).sum()
 }
 
 fn compute_quantity(

@@ -3,10 +3,10 @@
 
 use std::fmt;
 
+use crate::common::calls::why_cannot_call;
 use crate::editor::Preset;
 use crate::model::find_kind;
 use crate::sim::CompactSort;
-use crate::systems::traffic::why_cannot_call;
 
 use super::flowchart::{Edge, Flowchart, Heads};
 use super::guesses::{Guesses, Kind, MAX_REPLICAS, has_word, unique_name};

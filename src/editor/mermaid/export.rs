@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
+use crate::common::calls::can_scale;
 use crate::scenario::{Document, Group, Tree};
-use crate::systems::scaling::can_scale;
 
 use super::guesses::Kind;
 

@@ -46,6 +46,16 @@ impl Kind {
     }
 }
 
+impl Fault {
+    pub(crate) fn is_crash(&self) -> bool {
+        self.name == Kind::Down.name()
+    }
+
+    pub(crate) fn is_pause(&self) -> bool {
+        self.name == Kind::Paused.name()
+    }
+}
+
 #[derive(Clone, Copy)]
 struct Interval {
     node: NodeId,

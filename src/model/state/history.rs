@@ -7,7 +7,6 @@ use std::any::Any;
 
 use crate::model::{Record, RecordKind, World};
 use crate::sim::{MemoryUsage, Micros};
-use crate::systems::SYSTEMS;
 
 use super::faults::FaultLog;
 use super::tracks::Tracks;
@@ -70,8 +69,8 @@ impl History {
     /// Creates an empty history for the systems that the world's groups belong to.
     pub fn new(world: &World) -> History {
         let is_used = |kind: &str| world.templates().iter().any(|template| template.kind == kind);
-        let systems = SYSTEMS.iter().filter(|system| system.components.iter().any(|(_, kind)| is_used(kind.name)));
-        let mut observers: Vec<Box<dyn Observer>> = systems.flat_map(|system| (system.view.observers)()).collect();
+        let views = super::views_with(&is_used);
+        let mut observers: Vec<Box<dyn Observer>> = views.iter().flat_map(|view| (view.observers)()).collect();
         observers.push(Box::new(crate::common::panels::LatencyObserver::new(world)));
         History { recorded: Recorded::default(), faults: FaultLog::default(), observers }
     }

@@ -195,7 +195,7 @@ impl<'a> Scope<'a> {
 
     /// Returns a node's lane, with its crashes and pauses drawn over the given spans.
     pub fn lane(&self, label: Label, mut spans: Vec<Span>) -> Lane {
-        let is_own = |fault: &&Fault| Some(fault.node) == label.node && matches!(fault.name, "down" | "paused");
+        let is_own = |fault: &&Fault| Some(fault.node) == label.node && (fault.is_crash() || fault.is_pause());
         let to_span = |fault: &Fault| Span::new(fault.from, fault.to, Chip::dashed(fault.name, Hue::Bad));
         spans.extend(self.faults().iter().filter(is_own).map(to_span));
         Lane { label, spans }

@@ -1,12 +1,11 @@
 //! Translates gestures on the canvas into edits of the document.
 
+use crate::common::calls::{can_scale, why_cannot_call};
 use crate::editor::{EditCommand, Insertion, Page, Position, RegionEdit};
 use crate::model::find_kind;
 use crate::scenario::Document;
 use crate::scene::{Point, Target, region_of};
 use crate::sim::NodeId;
-use crate::systems::scaling::can_scale;
-use crate::systems::traffic::why_cannot_call;
 
 use super::Player;
 

@@ -11,7 +11,7 @@ use crate::scene::{
     self, DisplayList, DraggedLink, Focus, Insets, Layout, LayoutKind, Plan, Point, Stacking, Target, Theme, View,
 };
 use crate::sim::{CompactSort, NodeId};
-use crate::timeline::Timeline;
+use crate::timeline::{Cursor, Timeline};
 use crate::trace::WINDOW;
 use crate::views;
 
@@ -38,12 +38,19 @@ pub struct Viewport {
     auto_fit: bool,
     /// The camera position from a link. It is relative to a node, so it is applied again after every layout.
     link_framing: Option<CameraFraming>,
-    /// The metrics window in which the bottleneck was last computed during playback.
-    bottleneck_window: Option<u64>,
+    bottleneck_age: Option<BottleneckAge>,
     /// The groups that a lesson step or an export hides and stacks.
     focus: Focus,
     /// The groups that are stacked otherwise.
     stacking: Stacking,
+}
+
+/// When the bottleneck was last computed.
+#[derive(Clone, Copy, PartialEq)]
+enum BottleneckAge {
+    /// During playback, in the metrics window with this index.
+    Playing(u64),
+    Paused(Cursor),
 }
 
 impl Viewport {
@@ -58,7 +65,7 @@ impl Viewport {
             template_count: document.groups.len() as u32,
             auto_fit: true,
             link_framing: None,
-            bottleneck_window: None,
+            bottleneck_age: None,
             focus: Focus::default(),
             stacking: Stacking::of(document),
         }
@@ -71,7 +78,7 @@ impl Viewport {
         let view = View { width, height, camera, stretch, theme, only: self.view.only.clone(), ..View::default() };
         let is_fitted = self.view.framing(&self.layout).is_none() && self.plan.at.is_empty();
         let refit = self.link_framing.is_none() && (is_fitted || (self.view.width - width).abs() > 2.0);
-        Viewport { view, auto_fit: self.auto_fit || refit, bottleneck_window: None, ..self.clone() }
+        Viewport { view, auto_fit: self.auto_fit || refit, bottleneck_age: None, ..self.clone() }
     }
 
     pub fn view(&self) -> &View {
@@ -195,6 +202,8 @@ impl Viewport {
 
     /// Updates the layout and the selection after nodes or links may have been added or removed.
     pub fn sync(&mut self, world: &World) {
+        // Another branch can have the same cursor.
+        self.bottleneck_age.take_if(|age| matches!(age, BottleneckAge::Paused(_)));
         self.relayout(world);
         self.selection().drop_missing(world);
     }
@@ -447,8 +456,12 @@ impl Viewport {
     /// Draws the canvas. Messages are labeled when `paused`.
     pub fn draw(&mut self, timeline: &Timeline, speed: f64, paused: bool, list: &mut DisplayList) {
         self.view.paused = paused;
-        let window = (!paused).then_some(timeline.now().0 / WINDOW.0);
-        if std::mem::replace(&mut self.bottleneck_window, window) != window || paused {
+        let age = if paused {
+            BottleneckAge::Paused(timeline.cursor())
+        } else {
+            BottleneckAge::Playing(timeline.now().0 / WINDOW.0)
+        };
+        if self.bottleneck_age.replace(age) != Some(age) {
             self.view.bottleneck = state_view::bottleneck(timeline);
         }
         self.view.recent = overlays::recent_losses(timeline, speed);

@@ -151,7 +151,7 @@ pub fn compile(timeline: &Timeline, draft: &BreakpointDraft) -> Result<(BreakCon
 pub fn roles(world: &World) -> Vec<String> {
     let mut roles = Vec::new();
     for (_, node) in world.nodes() {
-        let role = crate::i18n::in_english(|| node.appearance().role).to_string();
+        let role = crate::model::untranslated_role(node).to_string();
         if !role.is_empty() && !role.contains(char::is_numeric) && !roles.contains(&role) {
             roles.push(role);
         }

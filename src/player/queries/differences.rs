@@ -1,11 +1,11 @@
 //! How the inputs of two runs differ: their settings, components, links, actions and seeds.
 
+use crate::common::calls::{CallConfig, call_settings_kind};
 use crate::editor::setting_label;
 use crate::model::names::{Spelling, describe_value, spell_value};
 use crate::model::{KindInfo, find_kind};
 use crate::scenario::{Document, Tree};
 use crate::sim::{Config, Field, Micros, SortedMap, Value};
-use crate::systems::traffic::{CallConfig, call_settings_kind};
 use crate::timeline::Timeline;
 
 use super::incident::scheduled_actions;

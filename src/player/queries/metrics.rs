@@ -158,16 +158,20 @@ fn name_without_unit(metric_name: &str) -> Option<&str> {
 
 /// Returns the divisor that converts a line's values to its [`unit`].
 pub fn divisor(line: &ChartLineSpec) -> f64 {
-    if unit(line) == " ms" { 1e3 } else { 1.0 }
+    line_unit_and_divisor(line).1
 }
 
 pub fn unit(line: &ChartLineSpec) -> &'static str {
+    line_unit_and_divisor(line).0
+}
+
+fn line_unit_and_divisor(line: &ChartLineSpec) -> (&'static str, f64) {
     match (line.stat, &line.of) {
-        (_, Some(_)) => " %",
-        (Stat::Rate, None) => "/s",
-        (Stat::Count, None) => "",
-        _ if line.plain => "",
-        _ => unit_and_divisor(&line.measure).0,
+        (_, Some(_)) => (" %", 1.0),
+        (Stat::Rate, None) => ("/s", 1.0),
+        (Stat::Count, None) => ("", 1.0),
+        _ if line.plain => ("", 1.0),
+        _ => unit_and_divisor(&line.measure),
     }
 }
 

@@ -1,10 +1,10 @@
 //! Lost and retransmitted messages, which the canvas draws on top of the nodes.
 
-use crate::model::RecordKind;
+use crate::model::{Record, RecordKind, World, find_kind};
 use crate::scene::LostMessage;
 use crate::sim::{RecordId, Time};
 use crate::timeline::Timeline;
-use crate::trace::{Log, is_retry_timer};
+use crate::trace::Log;
 
 /// How long a lost message stays visible, in seconds of playback.
 const LOSS_FADE_SECONDS: f64 = 0.6;
@@ -35,9 +35,16 @@ pub fn retransmissions(timeline: &Timeline) -> Vec<RecordId> {
     }
     let is_retransmission = |sent: &RecordId| {
         let cause = log.get(*sent).and_then(|sent| log.get(sent.cause));
-        cause.is_some_and(|cause| matches!(cause.what, RecordKind::Timer { name } if is_retry_timer(name)))
+        cause.is_some_and(|cause| is_retry(cause, world))
     };
     world.flights().map(|flight| flight.record).filter(is_retransmission).collect()
+}
+
+/// Returns whether a record is the expiry of a retry timer.
+fn is_retry(record: &Record, world: &World) -> bool {
+    let RecordKind::Timer { name } = record.what else { return false };
+    let kind = world.group_index(record.node).and_then(|group| find_kind(world.templates()[group as usize].kind));
+    kind.is_some_and(|kind| kind.retries_on(name))
 }
 
 /// Returns the fraction of its path that a message had covered at `at`, or 1 if its send has left the log.

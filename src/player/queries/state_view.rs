@@ -23,7 +23,7 @@ pub(crate) fn panels_without(timeline: &Timeline, selected: Option<Target>, hidd
 
 /// Returns the template and utilization of the bottleneck, if the scenario is an architecture.
 pub fn bottleneck(timeline: &Timeline) -> Option<(u32, f32)> {
-    timeline.document().has_calls().then(|| crate::systems::traffic::bottleneck(&scope(timeline, None))).flatten()
+    timeline.document().has_calls().then(|| state::bottleneck(&scope(timeline, None))).flatten()
 }
 
 fn scope(timeline: &Timeline, selected: Option<Target>) -> Scope<'_> {

@@ -1,11 +1,11 @@
 //! Builds the document that replays a recording, within the limits of a document.
 
-use crate::scenario::document::RECORDED_KIND;
+use crate::model::ComponentKind;
 use crate::scenario::limits::{MAX_LIST_LEN, MAX_PROCESS_NAME_CHARS};
 use crate::scenario::schema::Schema;
 use crate::scenario::{CheckRule, Document, Problem, Tree, is_invisible};
 use crate::sim::{Micros, Time};
-use crate::systems::recorded::process::{Script, ScriptEvent};
+use crate::systems::recorded::process::{RecordedProcess, Script, ScriptEvent};
 
 /// The number of processes that are drawn.
 pub const MAX_PROCESSES: usize = 60;
@@ -93,7 +93,7 @@ impl Replay {
             lane.steps.iter().for_each(|(at, step)| Script::write(*at, step, &mut script));
             fields(vec![
                 ("name", text(&lane.name)),
-                ("kind", text(RECORDED_KIND)),
+                ("kind", text(RecordedProcess::KIND)),
                 ("title", text(lane.title)),
                 ("tier", Tree::Number(lane.tier.to_string())),
                 ("config", fields(vec![("script", Tree::Text(script))])),

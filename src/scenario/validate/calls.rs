@@ -1,11 +1,11 @@
 //! Validates the links that have a `call` table.
 
+use crate::common::calls::{CallConfig, call_settings_kind};
 use crate::model::names::choice_name;
 use crate::scenario::schema::Reader;
 use crate::scenario::templates::to_released;
 use crate::scenario::{Document, LinkRule, problem::excerpt};
 use crate::sim::{Config, FieldKind, nearest_hint};
-use crate::systems::traffic::{CallConfig, call_settings_kind, has_call_settings};
 
 impl Document {
     pub(super) fn check_call(&self, link: &LinkRule, reader: &mut Reader) {
@@ -13,7 +13,7 @@ impl Document {
         if let Some(reason) = self.why_cannot_call(from, to) {
             return reader.report_in("call", &tr!("\"{}\" cannot call \"{}\": {reason}", excerpt(from), excerpt(to)));
         }
-        if !settings.is_empty() && self.kind_of(from).is_some_and(|kind| !has_call_settings(kind)) {
+        if !settings.is_empty() && self.kind_of(from).is_some_and(|kind| !kind.call_role.has_call_settings()) {
             let error = tr!("\"{}\" uses the same settings for all its calls; put them in its config", excerpt(from));
             return reader.report_in("call", &error);
         }

@@ -1,11 +1,10 @@
 //! The shapes of nodes.
 
-use crate::model::Node;
 use crate::model::state::Badge;
+use crate::model::{Icon, Node};
 use crate::scene::context::{MAX_DETAILED, Scene};
 use crate::scene::geometry::Point;
 use crate::scene::glyph::{self, Sprite};
-use crate::scene::icons::Icon;
 use crate::scene::layer::{Dash, Layer, Pen, Text};
 use crate::scene::text::{bold_factor, text_width};
 use crate::scene::theme::ColorRole;

@@ -34,11 +34,7 @@ impl<P: Payload> World<P> {
             NodeChange::Cores(count) => node.machine.cores == *count,
         };
         if unchanged {
-            return Err(CommandError::Nothing(tr!(
-                "{} already {}",
-                self.name(id),
-                change.sentence().trim_end_matches(" again")
-            )));
+            return Err(CommandError::Nothing(tr!("{} already {}", self.name(id), change.resulting_state())));
         }
         Ok(())
     }

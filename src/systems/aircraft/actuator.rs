@@ -1,7 +1,8 @@
 //! One of several actuators that move the same control surface. Each round, it votes on the commands of the upstream
 //! flight computers and moves to the selected position.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId};
 use crate::systems::voting::protocol::{MidValueSelector, Sample, Tolerance, VotingRule, vote};
 
@@ -110,13 +111,18 @@ impl Component for Actuator {
 
     fn look(&self, config: &ActuatorConfig) -> Appearance {
         let faulty = self.is_faulty(config);
-        let role = if faulty { "faulty".to_owned() } else { tr!("position {}", degrees(self.position)) };
         let lines = vec![("position", degrees(self.position))];
-        Appearance { role: role.into(), ready: !faulty, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: !faulty, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         timer.name()
+    }
+}
+
+impl FormattedRole for Actuator {
+    fn role(&self, config: &ActuatorConfig) -> Phrase {
+        if self.is_faulty(config) { phrase!("faulty") } else { phrase!("position {}", degrees(self.position)) }
     }
 }
 

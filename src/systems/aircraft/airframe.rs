@@ -3,7 +3,8 @@
 //!
 //! The median models mechanics rather than a voting rule: of three equally strong actuators, two overpower the third.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
 use crate::systems::voting::Sensor;
 use crate::systems::voting::protocol::{MAX_INPUTS, Sample, median};
@@ -106,14 +107,13 @@ impl Component for Airframe {
         cx.set(Timer, cx.config().period);
     }
 
-    fn look(&self, _: &AirframeConfig) -> Appearance {
+    fn look(&self, config: &AirframeConfig) -> Appearance {
         let lines = vec![
             ("pitch", degrees(self.pitch)),
             ("elevator", degrees(self.surface)),
             ("rounds", self.round.to_string()),
         ];
-        let role = if self.departed { "outside envelope".to_owned() } else { tr!("pitch {}", degrees(self.pitch)) };
-        Appearance { role: role.into(), ready: !self.departed, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: !self.departed, lines, ..Appearance::default() }
     }
 
     fn timer_name(_: &Timer) -> &'static str {
@@ -122,6 +122,12 @@ impl Component for Airframe {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for Airframe {
+    fn role(&self, _: &AirframeConfig) -> Phrase {
+        if self.departed { phrase!("outside envelope") } else { phrase!("pitch {}", degrees(self.pitch)) }
     }
 }
 

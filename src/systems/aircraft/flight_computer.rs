@@ -4,7 +4,8 @@
 //! Its software can have a design flaw that reverses the command above some pitch. All computers that run the same
 //! program share the flaw (a common-mode failure).
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId};
 use crate::systems::voting::Sensor;
 use crate::systems::voting::SoftwareDiversity;
@@ -150,13 +151,8 @@ impl Component for FlightComputer {
         let mut lines = vec![("voted pitch", degrees(self.pitch)), ("command", degrees(self.command))];
         lines.extend(self.monitor.excluded().iter().map(|sensor| ("excluded", sensor.to_string())));
         let outside_envelope = self.pitch.is_some_and(|pitch| pitch.abs() > MAX_SAFE_PITCH);
-        let role = match self.command {
-            _ if self.is_faulty(config) => "faulty".to_owned(),
-            Some(_) => tr!("command {}", degrees(self.command)),
-            None => "waiting".to_owned(),
-        };
         Appearance {
-            role: role.into(),
+            role: self.role(config).displayed().into(),
             ready: !self.is_faulty(config) && !outside_envelope,
             lines,
             ..Appearance::default()
@@ -165,6 +161,16 @@ impl Component for FlightComputer {
 
     fn timer_name(timer: &Timer) -> &'static str {
         timer.name()
+    }
+}
+
+impl FormattedRole for FlightComputer {
+    fn role(&self, config: &FlightComputerConfig) -> Phrase {
+        match self.command {
+            _ if self.is_faulty(config) => phrase!("faulty"),
+            Some(command) => phrase!("command {}", super::protocol::degrees(command)),
+            None => phrase!("waiting"),
+        }
     }
 }
 

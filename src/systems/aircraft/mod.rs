@@ -7,20 +7,28 @@ mod airframe;
 mod check;
 mod flight_computer;
 mod lane;
+mod names;
 pub mod protocol;
 mod state;
 
 pub(super) use airframe::Airframe;
 pub(super) use flight_computer::FlightComputer;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (47, KindInfo::of::<Airframe>()),
-        (48, KindInfo::of::<FlightComputer>()),
-        (49, KindInfo::of::<actuator::Actuator>()),
+        (47, KindInfo::of::<Airframe>().with_icon(Icon::Plane).with_formatted_role::<Airframe>()),
+        (
+            48,
+            KindInfo::of::<FlightComputer>()
+                .with_icon(Icon::Cpu)
+                .with_standard_names(names::FLIGHT_COMPUTER)
+                .with_formatted_role::<FlightComputer>(),
+        ),
+        (49, KindInfo::of::<actuator::Actuator>().with_icon(Icon::Cog).with_formatted_role::<actuator::Actuator>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

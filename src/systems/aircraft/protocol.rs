@@ -10,6 +10,7 @@
 //! Simplifications: there is one axis, one control law with a single gain, and one step per round. Angles are integers
 //! in thousandths of a degree. The aircraft is unstable in pitch: without control, the pitch grows by 10% per round.
 
+use crate::model::SystemEvent;
 use crate::sim::{CompactSort, NodeId, SortedMap};
 use crate::systems::voting::protocol::MAX_ROUNDS;
 
@@ -133,10 +134,11 @@ pub fn degrees(millidegrees: i64) -> String {
     format!("{sign}{}.{}°", magnitude / 10, magnitude % 10)
 }
 
-impl FlightEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["commanded", "pushed", "deflected", "departed"];
+impl SystemEvent for FlightEvent {
+    const NAMES: &[&str] = &["commanded", "pushed", "deflected", "departed"];
+}
 
+impl FlightEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -1,7 +1,8 @@
 //! The heart, which pumps venous blood to the lungs and arterial blood to the organs, in proportion to their demand.
 //! Cardiac output is the sum of all demands, up to a maximum (Guyton).
 
-use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Family, FixedSetting, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
 use super::lungs::Lungs;
@@ -195,8 +196,13 @@ impl Component for Heart {
             ("arterial oxygen", tr!("{} ml/l", oxygen as u64)),
         ];
         let at_max_output = self.output >= config.most;
-        let role = tr!("{} ml/min", self.output / 100 * 100);
-        Appearance { role: role.into(), star: true, ready: !at_max_output, lines, ..Appearance::default() }
+        Appearance {
+            role: self.role(config).displayed().into(),
+            star: true,
+            ready: !at_max_output,
+            lines,
+            ..Appearance::default()
+        }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -208,6 +214,12 @@ impl Component for Heart {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for Heart {
+    fn role(&self, _: &HeartConfig) -> Phrase {
+        phrase!("{} ml/min", self.output / 100 * 100)
     }
 }
 

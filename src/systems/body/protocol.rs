@@ -306,6 +306,13 @@ impl Ledger {
     }
 }
 
+impl Ledger {
+    /// Returns the name of each substance with the amount held.
+    pub(crate) fn holdings(&self) -> [(&'static str, u64); SUBSTANCES.len()] {
+        SUBSTANCES.map(|substance| (substance.name(), self.holds.get(substance)))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

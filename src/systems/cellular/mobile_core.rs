@@ -1,9 +1,13 @@
 //! The core network, which tracks each phone's tracking area and serving tower, and pages phones for incoming calls.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Work};
 
 use super::protocol::{CellularEvent, Message as Cellular};
+
+const PAGING_RETRY_TIMER: TimerKind = TimerKind::named("paging retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[PAGING_RETRY_TIMER];
 
 /// The maximum number of registered phones. Further ones are ignored.
 pub const MAX_PHONES: usize = 20_000;
@@ -140,25 +144,34 @@ impl Component for MobileCore {
         MobileCore::schedule_next_call(cx);
     }
 
-    fn look(&self, _: &MobileCoreConfig) -> Appearance {
+    fn look(&self, config: &MobileCoreConfig) -> Appearance {
         let calls = self.serving_towers.len();
         let lines = vec![
             ("phones", self.phone_areas.len().to_string()),
             ("calls", calls.to_string()),
             ("pending pages", self.paging_attempts.len().to_string()),
         ];
-        Appearance { role: tr_count!(calls, "{} call", "{} calls").into(), ready: true, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::NextCall => "next call",
-            Timer::PagingTimeout(_) => "paging retry",
+            Timer::PagingTimeout(_) => PAGING_RETRY_TIMER.name,
         }
     }
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for MobileCore {
+    fn role(&self, _: &MobileCoreConfig) -> Phrase {
+        match self.serving_towers.len() {
+            1 => phrase!("{} call", 1),
+            calls => phrase!("{} calls", calls),
+        }
     }
 }
 

@@ -14,7 +14,7 @@
 //! that is correlated along the road (Gudmundson, "Correlation Model for Shadow Fading in Mobile Radio Systems",
 //! Electronics Letters 27(23), 1991). There is one core and no security.
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{Micros, NodeId, RngStream, SortedMap, Time};
 
 /// The distance between towers, in millimeters.
@@ -190,10 +190,11 @@ pub enum CellularEvent {
     PageLost { phone: NodeId },
 }
 
-impl CellularEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["carries", "lets-go", "handed-over", "dropped", "page-answered", "page-lost"];
+impl SystemEvent for CellularEvent {
+    const NAMES: &[&str] = &["carries", "lets-go", "handed-over", "dropped", "page-answered", "page-lost"];
+}
 
+impl CellularEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -1,6 +1,7 @@
 //! A cell tower, which assigns channels to phones and hands calls over to other towers.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
 use super::mobile_core::MobileCore;
@@ -272,7 +273,7 @@ impl Component for Tower {
             (label, phone.to_string())
         }));
         Appearance {
-            role: tr!("{used} of {total} channels").into(),
+            role: self.role(config).displayed().into(),
             ready: used < total as usize,
             lines,
             ..Appearance::default()
@@ -285,6 +286,12 @@ impl Component for Tower {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for Tower {
+    fn role(&self, config: &TowerConfig) -> Phrase {
+        phrase!("{used} of {total} channels", used = self.channels.len(), total = config.channels)
     }
 }
 

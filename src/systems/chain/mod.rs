@@ -7,10 +7,19 @@ pub mod protocol;
 mod skipped;
 mod state;
 
-use crate::model::{KindInfo, System};
+use crate::model::{ComponentKind, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(37, KindInfo::of::<node::ChainNode>()), (38, KindInfo::of::<master::ChainMaster>())],
+    components: &[
+        (
+            37,
+            KindInfo::of::<node::ChainNode>()
+                .with_required_peer(master::ChainMaster::KIND)
+                .with_retry_timers(node::RETRY_TIMERS),
+        ),
+        (38, KindInfo::of::<master::ChainMaster>()),
+    ],
     checks: &[check::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

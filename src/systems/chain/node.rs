@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::common::{health, kv};
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, LogCell, Machine, MemoryUsage, Micros, NodeId, PortAdapter, Work};
 
 use super::master::ChainMaster;
@@ -11,6 +11,9 @@ use super::protocol::{
     ChainConfig, ChainEvent, Heartbeat, InjectedBug, Message as Chain, Output, Role, Server, Store,
     Timer as ServerTimer, Write,
 };
+
+const RETRANSMIT_TIMER: TimerKind = TimerKind::named("retransmit");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRANSMIT_TIMER];
 
 crate::config! {
     /// Settings of a chain server.
@@ -155,7 +158,7 @@ impl Component for ChainNode {
             Timer::Server(ServerTimer::Stored(..)) => "update written",
             Timer::Server(ServerTimer::Installed(_)) => "view installed",
             Timer::Server(ServerTimer::Replaced(..)) => "state transfer stored",
-            Timer::Server(ServerTimer::Again) => "retransmit",
+            Timer::Server(ServerTimer::Again) => RETRANSMIT_TIMER.name,
         }
     }
 

@@ -9,7 +9,7 @@ use crate::common::backoff::Backoff;
 use crate::common::health;
 use crate::common::post::{Page, Post, PostText, author_seq, item};
 use crate::common::schedule_poisson;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{
     Appearance, Component, Context, Discipline, Disk, Dist, ItemId, LogCell, Machine, Micros, NodeId, SkipIfDefault,
     SortedMap, Work,
@@ -20,6 +20,11 @@ use super::protocol::{self, RejectReason};
 mod texts;
 
 use texts::TEXTS;
+
+const RETRY_CONNECT_TIMER: TimerKind = TimerKind::named("retry connect");
+const RETRY_SEND_TIMER: TimerKind = TimerKind::named("retry send");
+const RETRY_FETCH_TIMER: TimerKind = TimerKind::named("retry fetch");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRY_CONNECT_TIMER, RETRY_SEND_TIMER, RETRY_FETCH_TIMER];
 
 /// Maximum number of unacknowledged messages. The client stops writing while its outbox is full. The history's
 /// deduplication window ([`crate::common::chat_log::ReplayWindow`]) relies on this bound.
@@ -543,10 +548,10 @@ impl Component for Client {
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Write => "write",
-            Timer::Connect => "retry connect",
-            Timer::Resend => "retry send",
+            Timer::Connect => RETRY_CONNECT_TIMER.name,
+            Timer::Resend => RETRY_SEND_TIMER.name,
             Timer::Sync => "sync",
-            Timer::FetchTimeout => "retry fetch",
+            Timer::FetchTimeout => RETRY_FETCH_TIMER.name,
             Timer::GapTimeout => "gap timeout",
             Timer::OutboxPersisted { .. } => "outbox persisted",
             Timer::Display { .. } => "display message",

@@ -3,7 +3,7 @@
 //! Without a view service, the connected database with the lowest ID serves alone.
 
 use crate::common::health;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, TimerKind};
 use crate::sim::{
     Appearance, Component, Context, Discipline, Dist, ItemId, LogCell, Machine, MemoryUsage, Micros, NodeId,
     PortAdapter, Work,
@@ -11,6 +11,9 @@ use crate::sim::{
 
 use super::primary_backup::{self, CommittedMessage, Role, Server, Store};
 use super::view_service::{self, View};
+
+const RETRY_FORWARD_TIMER: TimerKind = TimerKind::named("retry forward");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRY_FORWARD_TIMER];
 
 /// Number of recent messages shown in the inspector.
 const INSPECTOR_CELLS: u64 = 6;
@@ -170,7 +173,7 @@ impl Component for Database {
             Timer::Server(primary_backup::Timer::Stored { .. }) => "stored",
             Timer::Server(primary_backup::Timer::Installed { .. }) => "view installed",
             Timer::Server(primary_backup::Timer::Copied) => "state transfer persisted",
-            Timer::Server(primary_backup::Timer::Again) => "retry forward",
+            Timer::Server(primary_backup::Timer::Again) => RETRY_FORWARD_TIMER.name,
         }
     }
 

@@ -6,9 +6,11 @@
 mod balancer;
 mod check;
 mod client;
+mod cost;
 mod database;
 pub mod delivery;
 mod gateway;
+mod names;
 pub mod primary_backup;
 pub mod protocol;
 pub mod routing;
@@ -17,17 +19,36 @@ mod state;
 mod supervisor;
 pub mod view_service;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (0, KindInfo::of::<client::Client>()),
+        (
+            0,
+            KindInfo::of::<client::Client>()
+                .with_icon(Icon::Smartphone)
+                .with_standard_names(names::CLIENT)
+                .with_retry_timers(client::RETRY_TIMERS),
+        ),
         (1, KindInfo::of::<balancer::Balancer>()),
-        (2, KindInfo::of::<gateway::Gateway>()),
-        (3, KindInfo::of::<sender::Sender>()),
-        (4, KindInfo::of::<database::Database>()),
+        (2, KindInfo::of::<gateway::Gateway>().with_standard_names(names::GATEWAY)),
+        (
+            3,
+            KindInfo::of::<sender::Sender>()
+                .with_icon(Icon::Send)
+                .with_standard_names(&[("returns", "release_connection")])
+                .with_retry_timers(sender::RETRY_TIMERS),
+        ),
+        (
+            4,
+            KindInfo::of::<database::Database>()
+                .with_standard_names(&[("ping", "heartbeat")])
+                .with_retry_timers(database::RETRY_TIMERS),
+        ),
         (5, KindInfo::of::<supervisor::Supervisor>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,
+    operation_step: Some(cost::operation_step),
+    ..System::EMPTY
 };

@@ -5,7 +5,7 @@
 
 use crate::common::health;
 use crate::common::post::{Post, author};
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{
     Appearance, Component, Context, Discipline, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, SortedMap, Time,
     Work,
@@ -15,6 +15,9 @@ use crate::systems::operations::protocol::LogLine;
 
 use super::protocol::RejectReason;
 use super::{delivery, primary_backup, routing};
+
+const RETRY_TIMER: TimerKind = TimerKind::named("retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRY_TIMER];
 
 /// Maximum number of pending writes, and separately of pending reads.
 pub const MAX_PENDING: usize = 256;
@@ -447,7 +450,7 @@ impl Component for Sender {
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Retry => "retry",
+            Timer::Retry => RETRY_TIMER.name,
             Timer::Flush => "flush buffer",
         }
     }

@@ -144,5 +144,6 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
         });
     }
     let unstored = node.component::<Sender>()?.0?.writes.len();
-    Some(Badge::default().caption(if unstored > 0 { tr!("storing {unstored}") } else { String::new() }))
+    let badge = Badge::default();
+    Some(if unstored > 0 { badge.numeric_caption(tr!("storing {unstored}"), unstored) } else { badge.caption("") })
 }

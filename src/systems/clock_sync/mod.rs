@@ -4,21 +4,29 @@
 
 mod check;
 mod client;
+mod names;
 mod observer;
 pub mod protocol;
 mod register;
 mod server;
 mod state;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (62, KindInfo::of::<server::TimeServer>()),
-        (63, KindInfo::of::<client::TimeClient>().with_fixed(client::FIXED_SETTINGS)),
-        (64, KindInfo::of::<observer::TimeObserver>()),
-        (65, KindInfo::of::<register::StampedRegister>()),
+        (62, KindInfo::of::<server::TimeServer>().with_icon(Icon::Clock).with_standard_names(names::TIME_SERVER)),
+        (
+            63,
+            KindInfo::of::<client::TimeClient>()
+                .with_icon(Icon::Clock)
+                .with_standard_names(names::TIME_CLIENT)
+                .with_fixed(client::FIXED_SETTINGS),
+        ),
+        (64, KindInfo::of::<observer::TimeObserver>().with_standard_names(&[("watches", "max_clocks")])),
+        (65, KindInfo::of::<register::StampedRegister>().with_standard_names(&[("resolves", "conflict_resolution")])),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

@@ -3,11 +3,21 @@
 //! Replicas that have the same updates have the same state (strong eventual consistency).
 
 mod check;
+mod names;
 pub mod protocol;
 mod replica;
 pub(super) mod state;
 
 use crate::model::{KindInfo, System};
 
-pub(super) const SYSTEM: System =
-    System { components: &[(32, KindInfo::of::<replica::CrdtReplica>())], checks: &[check::CHECK], view: state::VIEW };
+pub(super) const SYSTEM: System = System {
+    components: &[(
+        32,
+        KindInfo::of::<replica::CrdtReplica>()
+            .with_standard_names(names::CRDT_REPLICA)
+            .with_formatted_role::<replica::CrdtReplica>(),
+    )],
+    checks: &[check::CHECK],
+    view: state::VIEW,
+    ..System::EMPTY
+};

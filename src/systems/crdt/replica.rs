@@ -10,7 +10,8 @@ use std::rc::Rc;
 use crate::common::health;
 use crate::common::kv::{self, Op};
 use crate::common::schedule_poisson;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{
     Appearance, CompactSort, Component, Context, Disk, Machine, Micros, NodeId, SkipIfDefault, SortedMap, Unhashed,
     Work,
@@ -257,7 +258,7 @@ impl Component for CrdtReplica {
             ("local updates", self.updates.to_string()),
             ("updates applied", self.durable.state.seen.values().sum::<u64>().to_string()),
         ];
-        Appearance { role: tr!("count {}", values.counter).into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: self.role(config).displayed().into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -270,6 +271,12 @@ impl Component for CrdtReplica {
 
     fn work(&self, message: &Message) -> Work {
         if let Message::Crdt(_) | Message::Kv(_) = message { Work::Service } else { Work::None }
+    }
+}
+
+impl FormattedRole for CrdtReplica {
+    fn role(&self, _: &CrdtConfig) -> Phrase {
+        phrase!("count {}", self.durable.state.values().counter)
     }
 }
 

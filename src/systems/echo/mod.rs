@@ -6,8 +6,10 @@ pub mod protocol;
 #[cfg(test)]
 mod tests;
 
-use crate::model::state::StateView;
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
-pub(super) const SYSTEM: System =
-    System { components: &[(1000, KindInfo::of::<node::Echo>())], checks: &[check::CHECK], view: StateView::NONE };
+pub(super) const SYSTEM: System = System {
+    components: &[(1000, KindInfo::of::<node::Echo>().with_icon(Icon::RadioTower))],
+    checks: &[check::CHECK],
+    ..System::EMPTY
+};

@@ -1,6 +1,6 @@
 //! The messages and events of the echo protocol.
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
@@ -20,8 +20,8 @@ impl WireMessage for Message {
 
     fn label(&self) -> String {
         match self {
-            Message::Ping(number) => format!("ping {number}"),
-            Message::Pong(number) => format!("reply to {number}"),
+            Message::Ping(number) => tr!("ping {number}"),
+            Message::Pong(number) => tr!("reply to {number}"),
         }
     }
 
@@ -46,14 +46,20 @@ pub struct Echoed {
     pub sent: u64,
 }
 
-impl Echoed {
-    pub(crate) const NAMES: &[&str] = &["echoed"];
+impl SystemEvent for Echoed {
+    const NAMES: &[&str] = &["echoed"];
 
+    fn is_milestone(&self) -> bool {
+        self.number == 1
+    }
+}
+
+impl Echoed {
     pub(crate) fn name(&self) -> &'static str {
         "echoed"
     }
 
     pub(crate) fn sentence(&self) -> String {
-        format!("receives the reply to ping {}", self.number)
+        tr!("receives the reply to ping {}", self.number)
     }
 }

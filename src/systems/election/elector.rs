@@ -1,12 +1,18 @@
 //! An election node component. A group of them elects the running node with the highest ID as coordinator, using the
 //! [bully or ring algorithm](protocol).
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, CompactSort, Component, Context, LogCell, Micros, NodeId, PortAdapter, Work};
 
 use super::protocol::{
     self, Algorithm, Direction, ElectionConfig, Elector as State, HandlerEnv, InjectedBug, Output, Phase, Timer,
 };
+
+pub(super) const LEADER_TIMEOUT_TIMER: TimerKind = TimerKind::named("leader timeout");
+
+const ELECTION_RETRY_TIMER: TimerKind = TimerKind::named("election retry");
+const RING_RETRANSMIT_TIMER: TimerKind = TimerKind::named("ring retransmit");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[ELECTION_RETRY_TIMER, RING_RETRANSMIT_TIMER];
 
 crate::config! {
     /// Settings of an election node.
@@ -123,10 +129,10 @@ impl Component for Elector {
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Beat => "heartbeat",
-            Timer::Silent => "leader timeout",
+            Timer::Silent => LEADER_TIMEOUT_TIMER.name,
             Timer::Answers => "reply timeout",
-            Timer::Waited => "election retry",
-            Timer::Unpassed(_) => "ring retransmit",
+            Timer::Waited => ELECTION_RETRY_TIMER.name,
+            Timer::Unpassed(_) => RING_RETRANSMIT_TIMER.name,
         }
     }
 

@@ -7,5 +7,14 @@ mod state;
 
 use crate::model::{KindInfo, System};
 
-pub(super) const SYSTEM: System =
-    System { components: &[(57, KindInfo::of::<elector::Elector>())], checks: &[check::CHECK], view: state::VIEW };
+pub(super) const SYSTEM: System = System {
+    components: &[(
+        57,
+        KindInfo::of::<elector::Elector>()
+            .with_standard_names(&[("patience", "leader_timeout")])
+            .with_retry_timers(elector::RETRY_TIMERS),
+    )],
+    checks: &[check::CHECK],
+    view: state::VIEW,
+    ..System::EMPTY
+};

@@ -4,7 +4,7 @@ use crate::model::Node;
 use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::Time;
 
-use super::elector::Elector;
+use super::elector::{Elector, LEADER_TIMEOUT_TIMER};
 use super::protocol::{Algorithm, Phase};
 
 pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
@@ -43,7 +43,7 @@ fn badge(node: &Node, _: Time) -> Option<Badge> {
     let badge = Badge::value(tr!("ID {}", state.election_id(config.shuffle))).colored_if(!is_settled, Hue::Caution);
     let is_leader = is_settled && state.is_coordinator();
     Some(Badge {
-        timer: "leader timeout",
+        timer: Some(LEADER_TIMEOUT_TIMER),
         caption: is_leader.then(|| "leader".to_owned()),
         ..badge.solid_if(is_leader)
     })

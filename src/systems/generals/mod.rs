@@ -2,10 +2,15 @@
 
 mod check;
 mod general;
+mod names;
 pub mod protocol;
 mod state;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
-pub(super) const SYSTEM: System =
-    System { components: &[(28, KindInfo::of::<general::General>())], checks: &[check::CHECK], view: state::VIEW };
+pub(super) const SYSTEM: System = System {
+    components: &[(28, KindInfo::of::<general::General>().with_icon(Icon::Swords).with_standard_names(names::GENERAL))],
+    checks: &[check::CHECK],
+    view: state::VIEW,
+    ..System::EMPTY
+};

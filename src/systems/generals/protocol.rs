@@ -11,7 +11,7 @@
 //! value that has not arrived by then defaults to [`RETREAT`], as in the paper. A value is identified by its path: the
 //! commander, followed by the generals that relayed it.
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{CompactSort, NodeId, SortedMap};
 
 /// Maximum number of generals. Further generals do not take part.
@@ -101,10 +101,11 @@ pub enum GeneralsEvent {
     },
 }
 
-impl GeneralsEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["ordered", "obeyed"];
+impl SystemEvent for GeneralsEvent {
+    const NAMES: &[&str] = &["ordered", "obeyed"];
+}
 
+impl GeneralsEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

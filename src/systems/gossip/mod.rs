@@ -3,6 +3,7 @@
 //! The check verifies that replicas converge and that deleted items do not reappear.
 
 mod check;
+mod names;
 mod peer;
 pub mod protocol;
 mod state;
@@ -10,7 +11,8 @@ mod state;
 use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(13, KindInfo::of::<peer::Peer>().with_fixed(peer::FIXED_SETTINGS))],
+    components: &[(13, KindInfo::of::<peer::Peer>().with_standard_names(names::PEER).with_fixed(peer::FIXED_SETTINGS))],
     checks: &[check::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

@@ -2,12 +2,21 @@
 //! router and the address of a DNS server.
 
 use crate::common::health;
-use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Micros, NodeId, Port, RngStream, SortedMap, Time, Unhashed, Work};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FixedSetting, FormattedRole, Glyph, Message, Metric, TimerKind};
+use crate::sim::{
+    Appearance, Component, Context, MappedPort, Micros, NodeId, Port, PortMapping, RngStream, SortedMap, Time,
+    Unhashed, Work,
+};
 
 use super::protocol::{Message as Packet, NetworkEvent, PacketPayload};
 use super::router::Router;
 use super::tcp::{self, CongestionControl, DuplicatePolicy, Receiver, Segment, SendStats, Sender, TcpConfig};
+
+const DNS_RETRY_TIMER: TimerKind = TimerKind::named("DNS retry");
+const REQUEST_RETRY_TIMER: TimerKind = TimerKind::named("request retry");
+const RETRANSMISSION_TIMEOUT_TIMER: TimerKind = TimerKind::named("retransmission timeout");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[DNS_RETRY_TIMER, REQUEST_RETRY_TIMER, RETRANSMISSION_TIMEOUT_TIMER];
 
 /// The interval between a host's heartbeats to its router.
 pub const HEARTBEAT_INTERVAL: Micros = Micros::ms(500);
@@ -106,37 +115,21 @@ pub struct Host {
     requested_size: Unhashed<u32>,
 }
 
-/// The port for TCP, which wraps segments in packets and sends them through the router.
-struct TcpPort<'c, 'a> {
-    cx: &'c mut Context<'a, Host>,
-}
+/// Wraps TCP segments in packets and sends them through the router.
+struct TcpMapping;
 
-impl Port for TcpPort<'_, '_> {
+impl PortMapping<Host> for TcpMapping {
     type Message = Segment;
     type Timer = tcp::Timer;
     type Write = ();
-    fn id(&self) -> NodeId {
-        self.cx.id()
+
+    fn send(&self, cx: &mut Context<Host>, to: NodeId, segment: Segment) {
+        send(cx, to, PacketPayload::Segment(segment));
     }
-    fn now(&self) -> Time {
-        self.cx.now()
+    fn wrap_timer(&self, timer: tcp::Timer) -> Timer {
+        Timer::Tcp(timer)
     }
-    fn rng(&mut self) -> &mut RngStream {
-        self.cx.rng()
-    }
-    fn send(&mut self, to: NodeId, segment: Segment) {
-        send(self.cx, to, PacketPayload::Segment(segment));
-    }
-    fn set(&mut self, timer: tcp::Timer, delay: Micros) {
-        self.cx.set(Timer::Tcp(timer), delay);
-    }
-    fn cancel(&mut self, timer: &tcp::Timer) {
-        self.cx.cancel(&Timer::Tcp(*timer));
-    }
-    fn persist(&mut self, (): (), _: Option<tcp::Timer>) {}
-    fn note(&mut self, line: String) {
-        self.cx.note(line);
-    }
+    fn persist(&self, _: &mut Context<Host>, (): (), _: Option<Timer>) {}
 }
 
 fn send(cx: &mut Context<Host>, to: NodeId, payload: PacketPayload) {
@@ -273,7 +266,7 @@ impl Host {
             }
             PacketPayload::Segment(segment) if role == HostRole::Server => {
                 let config = tcp_config(cx.config());
-                let stats = self.sender.on_segment(&mut TcpPort { cx }, &config, from, segment);
+                let stats = self.sender.on_segment(&mut MappedPort { cx, mapping: TcpMapping }, &config, from, segment);
                 record_metrics(cx, stats);
                 let window = self.sender.flows().find(|((to, _), _)| *to == from).map(|(_, flow)| flow.window());
                 if let (Some(window), Segment::Ack { .. }) = (window, segment) {
@@ -369,7 +362,7 @@ impl Component for Host {
             }
             Timer::Tcp(timer) => {
                 let config = tcp_config(cx.config());
-                let stats = self.sender.on_timer(&mut TcpPort { cx }, &config, timer);
+                let stats = self.sender.on_timer(&mut MappedPort { cx, mapping: TcpMapping }, &config, timer);
                 record_metrics(cx, stats);
             }
         }
@@ -397,11 +390,6 @@ impl Component for Host {
                     lines.extend(entries.map(|(name, (address, expires_at))| {
                         ("DNS cache", tr!("{name}: {address}, until {expires_at}"))
                     }));
-                    match &self.state {
-                        ClientState::Downloading { receiver, .. } => tr!("received {}", receiver.next()),
-                        ClientState::Resolving { .. } => "resolving".to_owned(),
-                        ClientState::Idle => "waits".to_owned(),
-                    }
                 }
                 HostRole::Server => {
                     for ((to, _), flow) in self.sender.flows().take(8) {
@@ -409,17 +397,15 @@ impl Component for Host {
                         let (next, timeout) = (flow.acknowledged(), flow.timeout());
                         lines.push(("connection", tr!("{to}: acked {next}, cwnd {whole}.{tenth}, RTO {timeout}")));
                     }
-                    tr!("serving {}", self.sender.flows().count())
                 }
                 HostRole::Names => {
                     for (name, servers) in self.dns_records.iter().take(8) {
                         let addresses: Vec<String> = servers.iter().map(|(server, _)| server.to_string()).collect();
                         lines.push(("DNS record", tr!("{name}: {}", addresses.join(" "))));
                     }
-                    "DNS server".to_owned()
                 }
             };
-        Appearance { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: self.role(config).displayed().into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -427,15 +413,27 @@ impl Component for Host {
             Timer::Heartbeat => "heartbeat",
             Timer::Register => "DNS registration",
             Timer::NextDownload => "next download",
-            Timer::QueryRetry => "DNS retry",
-            Timer::RequestRetry => "request retry",
+            Timer::QueryRetry => DNS_RETRY_TIMER.name,
+            Timer::RequestRetry => REQUEST_RETRY_TIMER.name,
             Timer::ConnectionTimeout => "connection timeout",
-            Timer::Tcp(_) => "retransmission timeout",
+            Timer::Tcp(_) => RETRANSMISSION_TIMEOUT_TIMER.name,
         }
     }
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for Host {
+    fn role(&self, config: &HostConfig) -> Phrase {
+        match (config.role, &self.state) {
+            (HostRole::Client, ClientState::Downloading { receiver, .. }) => phrase!("received {}", receiver.next()),
+            (HostRole::Client, ClientState::Resolving { .. }) => phrase!("resolving"),
+            (HostRole::Client, ClientState::Idle) => phrase!("waits"),
+            (HostRole::Server, _) => phrase!("serving {}", self.sender.flows().count()),
+            (HostRole::Names, _) => phrase!("DNS server"),
+        }
     }
 }
 

@@ -7,18 +7,27 @@ mod check_streams;
 pub mod distance_vector;
 mod host;
 pub mod link_state;
+mod names;
 pub mod protocol;
 mod router;
 mod state;
 pub mod tcp;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (55, KindInfo::of::<host::Host>().with_fixed(host::FIXED_SETTINGS)),
-        (56, KindInfo::of::<router::Router>()),
+        (
+            55,
+            KindInfo::of::<host::Host>()
+                .with_standard_names(names::HOST)
+                .with_retry_timers(host::RETRY_TIMERS)
+                .with_formatted_role::<host::Host>()
+                .with_fixed(host::FIXED_SETTINGS),
+        ),
+        (56, KindInfo::of::<router::Router>().with_icon(Icon::Network).with_retry_timers(router::RETRY_TIMERS)),
     ],
     checks: &[check_streams::CHECK, check_routes::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

@@ -1,7 +1,7 @@
 //! Packets with a time to live (RFC 791) and their payloads: TCP segments, DNS messages (RFC 1034, RFC 1035, RFC 2136)
 //! and ICMP errors (RFC 792).
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::NodeId;
 
 use super::tcp::Segment;
@@ -142,10 +142,11 @@ pub enum NetworkEvent {
     Abandoned { from: NodeId },
 }
 
-impl NetworkEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["routed", "handed", "complete", "gave-up"];
+impl SystemEvent for NetworkEvent {
+    const NAMES: &[&str] = &["routed", "handed", "complete", "gave-up"];
+}
 
+impl NetworkEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -1,13 +1,16 @@
 //! A router, which forwards packets along routes computed by distance-vector or link-state routing.
 
 use crate::common::health;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, SortedMap, Time, Work};
 
 use super::distance_vector::{self, RouteChange, SplitHorizon};
 use super::host::{HEARTBEAT_INTERVAL, Host};
 use super::link_state;
 use super::protocol::{Message as Packet, NetworkEvent, PacketPayload};
+
+const RETRANSMIT_TIMER: TimerKind = TimerKind::named("retransmit");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRANSMIT_TIMER];
 
 /// The number of missed heartbeats after which a host is declared failed.
 const MAX_MISSED_HEARTBEATS: u64 = 4;
@@ -285,7 +288,7 @@ impl Component for Router {
             Timer::DistanceVector(distance_vector::Timer::Triggered) => "triggered update",
             Timer::DistanceVector(distance_vector::Timer::Sweep) => "route expiry",
             Timer::LinkState(link_state::Timer::Hello) => "hello",
-            Timer::LinkState(link_state::Timer::Retransmit) => "retransmit",
+            Timer::LinkState(link_state::Timer::Retransmit) => RETRANSMIT_TIMER.name,
         }
     }
 

@@ -13,8 +13,13 @@ use crate::common::incarnation::{IncarnationCounter, recover_counter};
 use crate::common::kv::{self, Op};
 use crate::common::schedule_poisson;
 use crate::common::written_values::unique_value;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric, OpPhase, OpValue, TimerKind};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Time, Work};
+
+const UNANSWERED_TIMER: TimerKind = TimerKind::named("unanswered");
+const RETRY_TIMER: TimerKind = TimerKind::named("retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[UNANSWERED_TIMER, RETRY_TIMER];
 
 crate::choice! {
     /// The policy for choosing the server that receives a request.
@@ -473,25 +478,30 @@ impl Component for KvClient {
         if let Some(pending) = self.pending {
             lines.push(("sent to", tr!("{}, attempt {}", pending.store, pending.attempts)));
         }
-        // A client that increments shows the last count that it read.
-        let role = match self.last_values.get(&0) {
-            Some(count) if config.adds > 0.0 => tr!("sees {count}").into(),
-            _ => "client".into(),
-        };
-        Appearance { role, star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: self.role(config).displayed().into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Ready => "ready",
             Timer::NextOperation => "next operation",
-            Timer::RequestTimeout => "unanswered",
-            Timer::Retry => "retry",
+            Timer::RequestTimeout => UNANSWERED_TIMER.name,
+            Timer::Retry => RETRY_TIMER.name,
         }
     }
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for KvClient {
+    fn role(&self, config: &KvClientConfig) -> Phrase {
+        // A client that increments shows the last count that it read.
+        match self.last_values.get(&0) {
+            Some(count) if config.adds > 0.0 => phrase!("sees {count}"),
+            _ => phrase!("client"),
+        }
     }
 }
 

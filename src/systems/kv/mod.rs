@@ -4,6 +4,7 @@
 //! linearizability check.
 
 mod client;
+mod names;
 mod state;
 mod store;
 pub mod versioned;
@@ -14,11 +15,22 @@ use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (9, KindInfo::of::<client::KvClient>().with_unique_values()),
+        (
+            9,
+            KindInfo::of::<client::KvClient>()
+                .with_standard_names(names::KV_CLIENT)
+                .with_retry_timers(client::RETRY_TIMERS)
+                .with_formatted_role::<client::KvClient>()
+                .with_unique_values(),
+        ),
         (10, KindInfo::of::<store::KvStore>()),
-        (11, KindInfo::of::<versioned_store::VersionedStore>()),
-        (12, KindInfo::of::<writer::Writer>().with_fixed(writer::FIXED_SETTINGS)),
+        (11, KindInfo::of::<versioned_store::VersionedStore>().with_standard_names(&[("checks", "check_versions")])),
+        (
+            12,
+            KindInfo::of::<writer::Writer>().with_retry_timers(writer::RETRY_TIMERS).with_fixed(writer::FIXED_SETTINGS),
+        ),
     ],
-    checks: &[],
+
     view: state::VIEW,
+    ..System::EMPTY
 };

@@ -2,10 +2,14 @@
 //! conflict. Many writers contending for one row show why backoff and jitter matter.
 
 use crate::common::backoff::{Backoff, Jitter};
-use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, Time, Work};
 
 use super::versioned::Message as Versioned;
+
+const BACKOFF_TIMER: TimerKind = TimerKind::named("backoff");
+const TIMEOUT_TIMER: TimerKind = TimerKind::named("timeout");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[BACKOFF_TIMER, TIMEOUT_TIMER];
 
 /// The range of attempt numbers reserved for each incarnation, so that no reply from before a crash matches a request.
 const ATTEMPTS_PER_INCARNATION: u64 = 1 << 32;
@@ -173,8 +177,8 @@ impl Component for Writer {
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::NextUpdate => "next row",
-            Timer::Retry => "backoff",
-            Timer::RequestTimeout => "timeout",
+            Timer::Retry => BACKOFF_TIMER.name,
+            Timer::RequestTimeout => TIMEOUT_TIMER.name,
         }
     }
 

@@ -3,10 +3,13 @@
 
 use crate::common::incarnation::{IncarnationCounter, recover_counter};
 use crate::common::schedule_poisson;
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, Time, Work};
 
 use super::protocol::{Guard, Message as LeaseMessage, SaleMessage};
+
+const UNANSWERED_TIMER: TimerKind = TimerKind::named("unanswered");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[UNANSWERED_TIMER];
 
 crate::choice! {
     /// When a buyer checks that its lease has not expired.
@@ -281,7 +284,7 @@ impl Component for Buyer {
             Timer::IncarnationPersisted => "ready",
             Timer::NextPurchase => "next purchase",
             Timer::WorkDone => "work finished",
-            Timer::RequestTimeout => "unanswered",
+            Timer::RequestTimeout => UNANSWERED_TIMER.name,
         }
     }
 

@@ -1,10 +1,12 @@
 //! The lock service component, which grants [leases](protocol) with fencing tokens on a single lock.
 
 use crate::common::health;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, TimerKind};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::protocol::{self, LastToken, LeaseConfig, Service, TokenStorage};
+
+pub(super) const LEASE_EXPIRY_TIMER: TimerKind = TimerKind::named("lease expiry");
 
 crate::config! {
     /// Settings of a lock service.
@@ -94,7 +96,7 @@ impl Component for LockService {
     fn timer_name(Timer(timer): &Timer) -> &'static str {
         match timer {
             protocol::Timer::Kept => "token written",
-            protocol::Timer::Over => "lease expiry",
+            protocol::Timer::Over => LEASE_EXPIRY_TIMER.name,
         }
     }
 

@@ -15,7 +15,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{Disk, Micros, NodeId, Port};
 
 /// The maximum length of the wait queue. Further requests are dropped and must be retried.
@@ -215,10 +215,15 @@ pub enum LeaseEvent {
     },
 }
 
-impl LeaseEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["granted", "looked", "sold", "turned-away"];
+impl SystemEvent for LeaseEvent {
+    const NAMES: &[&str] = &["granted", "looked", "sold", "turned-away"];
 
+    fn is_milestone(&self) -> bool {
+        matches!(self, Self::Sold { .. } | Self::TurnedAway { .. })
+    }
+}
+
+impl LeaseEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -9,7 +9,7 @@ use crate::sim::{Micros, NodeId, Time};
 
 use super::box_office::BoxOffice;
 use super::buyer::{Buyer, Phase};
-use super::lock_service::LockService;
+use super::lock_service::{LEASE_EXPIRY_TIMER, LockService};
 use super::protocol::{Guard, LeaseEvent, Message as LeaseMessage};
 
 pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
@@ -53,7 +53,8 @@ fn lease_lane(scope: &Scope, service: &Instance<LockService>, hue: &dyn Fn(NodeI
             RecordKind::Arrived { message: Message::Lease(LeaseMessage::Release { token, number }), .. } => {
                 held_token == Some(*token) && *number >= granted_request
             }
-            kind => matches!(kind, RecordKind::Timer { name: "lease expiry" } | RecordKind::Crashed { .. }),
+            RecordKind::Timer { name } => *name == LEASE_EXPIRY_TIMER.name,
+            kind => matches!(kind, RecordKind::Crashed { .. }),
         };
         if let Some(span) = spans.last_mut().filter(|_| ends_lease && held_token.take().is_some()) {
             span.to = record.at;
@@ -116,5 +117,8 @@ fn badge(node: &Node, _: Time) -> Option<Badge> {
         return buyer?.lease.map(|_| Badge::default().colored(owner_hue(node), true));
     }
     let (holder, token) = node.component::<LockService>()?.0?.protocol.holder();
-    Some(Badge { timer: "lease expiry", ..holder.map_or(Badge::default(), |_| Badge::value(format!("#{token}"))) })
+    Some(Badge {
+        timer: Some(LEASE_EXPIRY_TIMER),
+        ..holder.map_or(Badge::default(), |_| Badge::value(format!("#{token}")))
+    })
 }

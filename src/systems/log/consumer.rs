@@ -1,12 +1,16 @@
 //! The consumer component of a [log](super::protocol). Each member of the group reads some of the partitions. If a
 //! ledger is connected, it records the effect of each record.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, ItemId, Micros, NodeId, PortAdapter, Work};
 use crate::systems::queue::protocol::{Message as QueueMessage, label};
 
 use super::protocol::consumer::{Action, CommitPolicy, Consumer, ConsumerOptions, Timer as ConsumerTimer};
 use super::protocol::{Message as LogMessage, leader};
+
+pub(crate) const JOIN_RETRY_TIMER: TimerKind = TimerKind::named("join retry");
+pub(crate) const APPLY_RETRY_TIMER: TimerKind = TimerKind::named("apply retry");
+pub(crate) const RETRY_TIMERS: &[TimerKind] = &[JOIN_RETRY_TIMER, APPLY_RETRY_TIMER];
 
 crate::config! {
     /// The settings of a log consumer.
@@ -134,10 +138,10 @@ impl Component for LogConsumer {
 
     fn timer_name(Timer(timer): &Timer) -> &'static str {
         match timer {
-            ConsumerTimer::Join => "join retry",
+            ConsumerTimer::Join => JOIN_RETRY_TIMER.name,
             ConsumerTimer::Poll => "poll",
             ConsumerTimer::Worked => "processing",
-            ConsumerTimer::Unconfirmed => "apply retry",
+            ConsumerTimer::Unconfirmed => APPLY_RETRY_TIMER.name,
             ConsumerTimer::Heartbeat => "heartbeat",
         }
     }

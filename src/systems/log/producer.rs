@@ -5,11 +5,15 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, ItemId, Micros, NodeId, SortedMap, Work};
 use crate::systems::queue::protocol::label;
 
 use super::protocol::{LogRecord, Message as LogMessage, leader, partition_of};
+
+const METADATA_RETRY_TIMER: TimerKind = TimerKind::named("metadata retry");
+const PRODUCE_RETRY_TIMER: TimerKind = TimerKind::named("produce retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[METADATA_RETRY_TIMER, PRODUCE_RETRY_TIMER];
 
 /// The maximum number of records queued per partition. Further ones are dropped.
 const MAX_QUEUED: usize = 1_000;
@@ -181,8 +185,8 @@ impl Component for LogProducer {
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::NextRecord => "next record",
-            Timer::RetryMetadata => "metadata retry",
-            Timer::RetryProduce(_) => "produce retry",
+            Timer::RetryMetadata => METADATA_RETRY_TIMER.name,
+            Timer::RetryProduce(_) => PRODUCE_RETRY_TIMER.name,
         }
     }
 

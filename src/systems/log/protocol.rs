@@ -24,7 +24,7 @@ pub mod group;
 
 use std::rc::Rc;
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{ItemId, NodeId};
 use crate::systems::queue::protocol::label;
 
@@ -231,11 +231,15 @@ pub enum LogEvent {
     },
 }
 
-impl LogEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] =
-        &["record-accepted", "record-done", "offset-committed", "group-formed", "records-expired"];
+impl SystemEvent for LogEvent {
+    const NAMES: &[&str] = &["record-accepted", "record-done", "offset-committed", "group-formed", "records-expired"];
 
+    fn is_milestone(&self) -> bool {
+        matches!(self, Self::Formed { .. })
+    }
+}
+
+impl LogEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -112,7 +112,7 @@ fn view(
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     if let Some((topic, ..)) = node.component::<Topic>() {
-        return topic?.backlog.map(|lag| Badge::default().caption(tr!("lag {lag}")));
+        return topic?.backlog.map(|lag| Badge::default().numeric_caption(tr!("lag {lag}"), lag));
     }
     let consumer = &node.component::<LogConsumer>()?.0?.protocol;
     let owned: Vec<String> = consumer.places.keys().copied().map(partition_name).collect();

@@ -5,11 +5,11 @@
 
 use std::hash::{Hash, Hasher};
 
+use crate::common::calls::has_call;
 use crate::model::ComponentKind;
-use crate::sim::{Component, Context, ItemId, Micros, NodeId, Port, RngStream, Time};
+use crate::sim::{Component, Context, ItemId, MappedPort, Micros, NodeId, Port, PortMapping, RngStream, Time};
 use crate::systems::queue::protocol::Message as QueueMessage;
 use crate::systems::queue::{Consumer as Worker, WorkerTimer};
-use crate::systems::traffic::has_call;
 
 use super::protocol::consumer::{CommitPolicy, Consumer, ConsumerOptions, Timer as ConsumerTimer};
 use super::protocol::{Message as LogMessage, leader};
@@ -141,41 +141,32 @@ impl Subscriptions {
             heartbeat: HEARTBEAT_INTERVAL,
         };
         let broker_of = |partition| leader(&brokers, partition);
-        action(entry, &mut SubscriptionPort { cx, subscription }, &options, (coordinator, &broker_of));
+        action(
+            entry,
+            &mut MappedPort { cx, mapping: SubscriptionMapping { subscription } },
+            &options,
+            (coordinator, &broker_of),
+        );
     }
 }
 
 /// Tags each timer with its subscription.
-struct SubscriptionPort<'c, 'a> {
-    cx: &'c mut Context<'a, Worker>,
+struct SubscriptionMapping {
     subscription: usize,
 }
 
-impl Port for SubscriptionPort<'_, '_> {
+type SubscriptionPort<'c, 'a> = MappedPort<'c, 'a, Worker, SubscriptionMapping>;
+
+impl PortMapping<Worker> for SubscriptionMapping {
     type Message = LogMessage;
     type Timer = ConsumerTimer;
     type Write = ();
 
-    fn id(&self) -> NodeId {
-        self.cx.id()
+    fn send(&self, cx: &mut Context<Worker>, to: NodeId, message: LogMessage) {
+        cx.send(to, message.into());
     }
-    fn now(&self) -> Time {
-        self.cx.now()
+    fn wrap_timer(&self, timer: ConsumerTimer) -> WorkerTimer {
+        WorkerTimer::Log(Timer { subscription: self.subscription, timer })
     }
-    fn rng(&mut self) -> &mut RngStream {
-        self.cx.rng()
-    }
-    fn send(&mut self, to: NodeId, message: LogMessage) {
-        self.cx.send(to, message.into());
-    }
-    fn set(&mut self, timer: ConsumerTimer, delay: Micros) {
-        self.cx.set(WorkerTimer::Log(Timer { subscription: self.subscription, timer }), delay);
-    }
-    fn cancel(&mut self, timer: &ConsumerTimer) {
-        self.cx.cancel(&WorkerTimer::Log(Timer { subscription: self.subscription, timer: *timer }));
-    }
-    fn persist(&mut self, (): (), _: Option<ConsumerTimer>) {}
-    fn note(&mut self, line: String) {
-        self.cx.note(line);
-    }
+    fn persist(&self, _: &mut Context<Worker>, (): (), _: Option<WorkerTimer>) {}
 }

@@ -9,8 +9,8 @@ use crate::common::failure::FailureReason;
 use crate::common::request::Message as Request;
 use crate::model::{Advisor, ComponentKind, Event, Family, Glyph, Message, Metric, Node};
 use crate::sim::{
-    Appearance, Component, Context, Disk, Dist, ItemId, Machine, MemoryUsage, Micros, NodeId, Port, RngStream,
-    SortedMap, Time, Work,
+    Appearance, Component, Context, Disk, Dist, ItemId, Machine, MappedPort, MemoryUsage, Micros, NodeId, Port,
+    PortMapping, RngStream, SortedMap, Time, Work,
 };
 use crate::systems::traffic::advice::why_uncalled;
 
@@ -143,7 +143,13 @@ impl Topic {
         let number = 1 + self.store.stored.partitions.values().map(Partition::end).sum::<u64>();
         let record = LogRecord { item: ItemId::from(cx.id().0) << 32 | number, key: cx.now().0 };
         self.pending.insert(record.item, attempt);
-        self.store.produce(&mut TopicPort { cx, part: Part::Records }, from, partition, record, false);
+        self.store.produce(
+            &mut MappedPort { cx, mapping: TopicMapping { part: Part::Records } },
+            from,
+            partition,
+            record,
+            false,
+        );
     }
 
     fn with_group(
@@ -156,7 +162,12 @@ impl Topic {
         let session = cx.config().session_timeout;
         let gather = if coordinator.is_empty() { INITIAL_REBALANCE_DELAY } else { session };
         let config = CoordinatorConfig { partitions: partition_count(cx), session, gather, fence: true };
-        action(coordinator, &mut TopicPort { cx, part: Part::Group(group) }, &config, self.offsets.or_default(group));
+        action(
+            coordinator,
+            &mut MappedPort { cx, mapping: TopicMapping { part: Part::Group(group) } },
+            &config,
+            self.offsets.or_default(group),
+        );
         if coordinator.told.drain(..).any(|event| matches!(event, LogEvent::Formed { .. })) {
             cx.measure("rebalances", 1);
         }
@@ -195,7 +206,13 @@ impl Component for Topic {
             Message::Request(Request::Request { attempt, about }) => self.append(cx, from, attempt, about.key),
             Message::Request(Request::Cancel { attempt }) => cx.abandon(from, attempt),
             Message::Log(LogMessage::Fetch { partition, offset, most }) => {
-                self.store.fetch(&mut TopicPort { cx, part: Part::Records }, from, partition, offset, most);
+                self.store.fetch(
+                    &mut MappedPort { cx, mapping: TopicMapping { part: Part::Records } },
+                    from,
+                    partition,
+                    offset,
+                    most,
+                );
             }
             Message::Log(message) => {
                 let Some(worker) = cx.peers().iter().find(|peer| peer.id == from) else { return };
@@ -210,7 +227,13 @@ impl Component for Topic {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Broker(_, BrokerTimer::Appended(partition, offset, record, from)) => {
-                self.store.appended(&mut TopicPort { cx, part: Part::Records }, partition, offset, record, from);
+                self.store.appended(
+                    &mut MappedPort { cx, mapping: TopicMapping { part: Part::Records } },
+                    partition,
+                    offset,
+                    record,
+                    from,
+                );
                 self.store.told.clear();
                 cx.emit(Event::Enqueued { item: record.item });
                 cx.measure("enqueued", 1);
@@ -283,41 +306,27 @@ impl ComponentKind for Topic {
 }
 
 /// Tags each timer and write with its part.
-struct TopicPort<'c, 'a> {
-    cx: &'c mut Context<'a, Topic>,
+struct TopicMapping {
     part: Part,
 }
 
-impl Port for TopicPort<'_, '_> {
+type TopicPort<'c, 'a> = MappedPort<'c, 'a, Topic, TopicMapping>;
+
+impl PortMapping<Topic> for TopicMapping {
     type Message = LogMessage;
     type Timer = BrokerTimer;
     type Write = Write;
 
-    fn id(&self) -> NodeId {
-        self.cx.id()
-    }
-    fn now(&self) -> Time {
-        self.cx.now()
-    }
-    fn rng(&mut self) -> &mut RngStream {
-        self.cx.rng()
-    }
-    fn send(&mut self, to: NodeId, message: LogMessage) {
+    fn send(&self, cx: &mut Context<Topic>, to: NodeId, message: LogMessage) {
         // A producer gets the response to its request instead.
         if !matches!(message, LogMessage::Produced { .. }) {
-            self.cx.send(to, message.into());
+            cx.send(to, message.into());
         }
     }
-    fn set(&mut self, timer: BrokerTimer, delay: Micros) {
-        self.cx.set(Timer::Broker(self.part, timer), delay);
+    fn wrap_timer(&self, timer: BrokerTimer) -> Timer {
+        Timer::Broker(self.part, timer)
     }
-    fn cancel(&mut self, timer: &BrokerTimer) {
-        self.cx.cancel(&Timer::Broker(self.part, *timer));
-    }
-    fn persist(&mut self, write: Write, done: Option<BrokerTimer>) {
-        self.cx.persist((self.part, write), done.map(|timer| Timer::Broker(self.part, timer)));
-    }
-    fn note(&mut self, line: String) {
-        self.cx.note(line);
+    fn persist(&self, cx: &mut Context<Topic>, write: Write, done: Option<Timer>) {
+        cx.persist((self.part, write), done);
     }
 }

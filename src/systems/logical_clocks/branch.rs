@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::common::schedule_poisson;
-use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::auditor::Auditor;
@@ -12,6 +12,9 @@ use super::protocol::{
     BankEvent, Branch as BranchProtocol, BranchDisk, BranchOptions, ChannelOrder, Message as BankMessage,
     Timer as BankTimer,
 };
+
+const RETRANSMIT_TIMER: TimerKind = TimerKind::named("retransmit");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRANSMIT_TIMER];
 
 crate::config! {
     /// Settings of a bank branch.
@@ -160,7 +163,7 @@ impl Component for Branch {
         match timer {
             Timer::NextTransfer => "next transfer",
             Timer::Protocol(BankTimer::Written(_)) => "written",
-            Timer::Protocol(BankTimer::Again(_)) => "retransmit",
+            Timer::Protocol(BankTimer::Again(_)) => RETRANSMIT_TIMER.name,
             Timer::Protocol(BankTimer::Page) => "next report",
             Timer::Protocol(BankTimer::At(_)) => "scheduled snapshot",
         }

@@ -8,16 +8,25 @@ mod check_clocks;
 mod check_snapshot;
 pub mod clocks;
 mod finding;
+mod names;
 pub mod protocol;
 mod state;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (60, KindInfo::of::<branch::Branch>().with_fixed(branch::FIXED_SETTINGS)),
-        (61, KindInfo::of::<auditor::Auditor>()),
+        (
+            60,
+            KindInfo::of::<branch::Branch>()
+                .with_icon(Icon::Landmark)
+                .with_standard_names(names::BRANCH)
+                .with_retry_timers(branch::RETRY_TIMERS)
+                .with_fixed(branch::FIXED_SETTINGS),
+        ),
+        (61, KindInfo::of::<auditor::Auditor>().with_standard_names(names::AUDITOR)),
     ],
     checks: &[check_clocks::CHECK, check_snapshot::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

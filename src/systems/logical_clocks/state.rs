@@ -84,6 +84,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     let (state, _, disk) = node.component::<Branch>()?;
-    let badge = Badge::value(format!("L {}", disk.clock.lamport)).caption(tr!("balance {}", disk.balance));
+    let badge = Badge::value(format!("L {}", disk.clock.lamport))
+        .numeric_caption(tr!("balance {}", disk.balance), disk.balance);
     Some(if state?.protocol.recording().is_some() { badge.colored(Hue::Good, true) } else { badge })
 }

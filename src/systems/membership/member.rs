@@ -3,7 +3,8 @@
 use std::rc::Rc;
 
 use crate::common::incarnation::IncarnationCounter;
-use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FixedSetting, FormattedRole, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Work};
 
 use super::heartbeats::{self, HeartbeatDetector, TimeoutPolicy};
@@ -11,6 +12,9 @@ use super::phi;
 use super::swim::{
     self, Incarnation, MemberStatus, MemberUpdate, Output, ProbeOrder, RefutationRule, SuspicionPolicy, Swim,
 };
+
+const JOIN_RETRY_TIMER: TimerKind = TimerKind::named("join retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[JOIN_RETRY_TIMER];
 
 crate::choice! {
     /// The failure detection algorithm.
@@ -309,19 +313,13 @@ impl Component for Member {
         }
     }
 
-    fn look(&self, _: &MemberConfig) -> Appearance {
+    fn look(&self, config: &MemberConfig) -> Appearance {
         let entries = self.entries();
         let names = |status: MemberStatus| {
             let matching = entries.iter().filter(|update| update.standing == status);
             matching.map(|update| update.node.to_string()).collect::<Vec<_>>().join(" ")
         };
         let count = |status: MemberStatus| entries.iter().filter(|update| update.standing == status).count();
-        let (alive, suspected) = (count(MemberStatus::Alive), count(MemberStatus::Suspect));
-        let role = match (&self.running, suspected) {
-            (None, _) => "not a member".to_owned(),
-            (Some(_), 0) => tr!("{alive} alive"),
-            (Some(_), _) => tr!("{alive} alive, {suspected} suspected"),
-        };
         let incarnation = match &self.running {
             Some(RunningDetector::Swim(swim)) => swim.incarnation(),
             _ => Incarnation { life: self.generation, number: 0 },
@@ -337,7 +335,12 @@ impl Component for Member {
                 lines.push((title, names(status)));
             }
         }
-        Appearance { role: role.into(), ready: self.running.is_some(), lines, ..Appearance::default() }
+        Appearance {
+            role: self.role(config).displayed().into(),
+            ready: self.running.is_some(),
+            lines,
+            ..Appearance::default()
+        }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -346,7 +349,7 @@ impl Component for Member {
             Timer::Swim(swim::Timer::Timeout) => "ack timeout",
             Timer::Swim(swim::Timer::Half(..)) => "suspicion midpoint",
             Timer::Swim(swim::Timer::Suspect(..)) => "suspicion timeout",
-            Timer::Swim(swim::Timer::Join) => "join retry",
+            Timer::Swim(swim::Timer::Join) => JOIN_RETRY_TIMER.name,
             Timer::Swim(swim::Timer::Reconnect) => "reconnect",
             Timer::Heartbeats(heartbeats::Timer::Beat) => "heartbeat",
             Timer::Heartbeats(heartbeats::Timer::Silent(_)) => "heartbeat timeout",
@@ -356,6 +359,20 @@ impl Component for Member {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for Member {
+    fn role(&self, _: &MemberConfig) -> Phrase {
+        let entries = self.entries();
+        let count = |status: MemberStatus| entries.iter().filter(|update| update.standing == status).count();
+        let alive = count(MemberStatus::Alive);
+        let suspected = count(MemberStatus::Suspect);
+        match (&self.running, suspected) {
+            (None, _) => phrase!("not a member"),
+            (Some(_), 0) => phrase!("{alive} alive"),
+            (Some(_), _) => phrase!("{alive} alive, {suspected} suspected"),
+        }
     }
 }
 

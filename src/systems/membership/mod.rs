@@ -5,6 +5,7 @@
 mod check;
 pub mod heartbeats;
 mod member;
+mod names;
 pub mod phi;
 mod state;
 pub mod swim;
@@ -12,7 +13,15 @@ pub mod swim;
 use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(22, KindInfo::of::<member::Member>().with_fixed(member::FIXED_SETTINGS))],
+    components: &[(
+        22,
+        KindInfo::of::<member::Member>()
+            .with_standard_names(names::MEMBER)
+            .with_retry_timers(member::RETRY_TIMERS)
+            .with_formatted_role::<member::Member>()
+            .with_fixed(member::FIXED_SETTINGS),
+    )],
     checks: &[check::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

@@ -2,6 +2,7 @@
 //!
 //! Replicas that can reach each other converge. The gossip system's check verifies this.
 
+mod names;
 pub mod protocol;
 mod replica;
 mod state;
@@ -10,7 +11,11 @@ pub mod tree;
 use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(71, KindInfo::of::<replica::MerkleReplica>().with_proper_name())],
-    checks: &[],
+    components: &[(
+        71,
+        KindInfo::of::<replica::MerkleReplica>().with_standard_names(names::MERKLE_REPLICA).with_proper_name(),
+    )],
+
     view: state::VIEW,
+    ..System::EMPTY
 };

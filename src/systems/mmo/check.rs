@@ -139,7 +139,10 @@ impl Check for UniquenessCheck {
                 self.possible_loss = Some(record.clone());
                 return;
             }
-            RecordKind::Lost { message, .. } if message.name() == "Offer" => {
+            RecordKind::Lost {
+                message: crate::model::Message::Handover(super::handover::Message::Offer { .. }),
+                ..
+            } => {
                 self.possible_loss = Some(record.clone());
                 return;
             }

@@ -24,7 +24,7 @@ mod tests;
 
 use std::rc::Rc;
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time};
 
 /// The maximum number of players in a zone. Beyond it, offers go unanswered until a player leaves.
@@ -151,10 +151,11 @@ pub fn item(player: NodeId, ordinal: u32) -> ItemId {
     u64::from(player.0 & 0xff_ffff) << 8 | u64::from(ordinal & 0xff)
 }
 
-impl PlayerEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["entered-zone", "left-zone", "item-given"];
+impl SystemEvent for PlayerEvent {
+    const NAMES: &[&str] = &["entered-zone", "left-zone", "item-given"];
+}
 
+impl PlayerEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

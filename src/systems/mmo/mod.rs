@@ -5,14 +5,32 @@
 mod check;
 pub mod game;
 pub mod handover;
+mod names;
 mod player;
 mod state;
 mod zone_server;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(41, KindInfo::of::<zone_server::ZoneServer>()), (42, KindInfo::of::<player::Player>())],
+    components: &[
+        (
+            41,
+            KindInfo::of::<zone_server::ZoneServer>()
+                .with_icon(Icon::Map)
+                .with_standard_names(names::ZONE_SERVER)
+                .with_retry_timers(zone_server::RETRY_TIMERS)
+                .with_formatted_role::<zone_server::ZoneServer>(),
+        ),
+        (
+            42,
+            KindInfo::of::<player::Player>()
+                .with_icon(Icon::User)
+                .with_standard_names(names::PLAYER)
+                .with_retry_timers(player::RETRY_TIMERS),
+        ),
+    ],
     checks: &[check::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

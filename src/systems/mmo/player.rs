@@ -2,11 +2,14 @@
 
 use std::rc::Rc;
 
-use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::model::{ComponentKind, Family, Glyph, Message, TimerKind};
 use crate::sim::{Appearance, Component, Context, ItemId, Micros, NodeId, Work};
 
 use super::game::{self, HEIGHT, WIDTH};
 use super::zone_server::ZoneServer;
+
+const JOIN_RETRY_TIMER: TimerKind = TimerKind::named("join retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[JOIN_RETRY_TIMER];
 
 /// The maximum distance along each axis from the world's center for a player who joins the crowd.
 const CROWD_RADIUS: i32 = 60;
@@ -158,7 +161,7 @@ impl Component for Player {
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::JoinRetry => "join retry",
+            Timer::JoinRetry => JOIN_RETRY_TIMER.name,
             Timer::Roam => "next destination",
             Timer::Give => "next trade",
         }

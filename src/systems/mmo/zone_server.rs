@@ -6,11 +6,15 @@
 
 use std::rc::Rc;
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::game::{self, InterestPolicy, Message as Game, WIDTH};
 use super::handover::{self, Avatar, Handover, HandoverConfig, Message as Offer, TradePersistence, ZoneState};
+
+const OFFER_RETRY_TIMER: TimerKind = TimerKind::named("offer retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[OFFER_RETRY_TIMER];
 
 const INITIAL_ITEMS: u32 = 3;
 
@@ -207,8 +211,7 @@ impl Component for ZoneServer {
             ("outgoing handovers", outgoing.to_string()),
             ("incoming handovers", incoming.to_string()),
         ];
-        let role = tr!("{player_count} players{}", if is_lagging { ", lagging" } else { "" });
-        Appearance { role: role.into(), ready: !is_lagging, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: !is_lagging, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -218,7 +221,7 @@ impl Component for ZoneServer {
             Timer::Snapshot => "snapshot",
             Timer::Handover(handover::Timer::Entered(_)) => "player written",
             Timer::Handover(handover::Timer::Intent(..)) => "intent written",
-            Timer::Handover(handover::Timer::Again(..)) => "offer retry",
+            Timer::Handover(handover::Timer::Again(..)) => OFFER_RETRY_TIMER.name,
         }
     }
 
@@ -229,6 +232,14 @@ impl Component for ZoneServer {
 
     fn carries(&self, item: ItemId) -> bool {
         self.handover.carries(item)
+    }
+}
+
+impl FormattedRole for ZoneServer {
+    fn role(&self, config: &ZoneServerConfig) -> Phrase {
+        let player_count = self.handover.players().len();
+        let is_lagging = self.tick_duration > config.tick;
+        phrase!("{player_count} players{}", if is_lagging { ", lagging" } else { "" })
     }
 }
 

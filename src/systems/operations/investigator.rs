@@ -8,7 +8,8 @@
 //!   with the highest error rate until no dependency has errors.
 //! - With traces, the service that most often failed while none of its dependencies did.
 
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, CompactSort, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
 use super::telemetry::{Message as Telemetry, RequestCounters};
@@ -352,7 +353,6 @@ impl Component for Investigator {
 
     fn look(&self, config: &InvestigatorConfig) -> Appearance {
         let tools = crate::sim::FieldType::to_value(&config.tools).to_string();
-        let role = if self.investigation.is_some() { tr!("by {tools}") } else { "waits".to_owned() };
         let mut lines = vec![("telemetry", tools), ("diagnoses", self.diagnoses.to_string())];
         if let Some(investigation) = &self.investigation {
             let inspecting = investigation.inspecting.map_or("none".to_owned(), |node| node.to_string());
@@ -369,7 +369,7 @@ impl Component for Investigator {
             }
             TelemetrySource::Traces => lines.push(("traces", self.traces.len().to_string())),
         }
-        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -381,6 +381,13 @@ impl Component for Investigator {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for Investigator {
+    fn role(&self, config: &InvestigatorConfig) -> Phrase {
+        let tools = crate::sim::FieldType::to_value(&config.tools);
+        if self.investigation.is_some() { phrase!("by {tools}") } else { phrase!("waits") }
     }
 }
 

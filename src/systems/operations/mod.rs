@@ -2,19 +2,33 @@
 
 mod deployer;
 mod investigator;
+mod names;
 mod operator;
 pub mod protocol;
 mod state;
 pub mod telemetry;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (33, KindInfo::of::<operator::Operator>()),
-        (34, KindInfo::of::<deployer::Deployer>().with_advisor(&deployer::ADVISOR)),
-        (35, KindInfo::of::<investigator::Investigator>()),
+        (33, KindInfo::of::<operator::Operator>().with_icon(Icon::User).with_standard_names(names::OPERATOR)),
+        (
+            34,
+            KindInfo::of::<deployer::Deployer>()
+                .with_icon(Icon::Rocket)
+                .with_standard_names(names::DEPLOYER)
+                .with_advisor(&deployer::ADVISOR),
+        ),
+        (
+            35,
+            KindInfo::of::<investigator::Investigator>()
+                .with_icon(Icon::User)
+                .with_standard_names(names::INVESTIGATOR)
+                .with_formatted_role::<investigator::Investigator>(),
+        ),
     ],
-    checks: &[],
+
     view: state::VIEW,
+    ..System::EMPTY
 };

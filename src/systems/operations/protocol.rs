@@ -7,7 +7,7 @@
 //! ([`delivery`](crate::systems::chat::delivery)) that must be accepted.
 
 use crate::common::post::label;
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{ItemId, NodeId};
 
 /// The number of recent log lines kept per instance.
@@ -143,11 +143,22 @@ pub enum OperationsEvent {
     },
 }
 
-impl OperationsEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] =
-        &["diagnosed", "ended", "rolled-out", "taken-back", "rightly-blamed", "wrongly-blamed"];
+impl SystemEvent for OperationsEvent {
+    const NAMES: &[&str] = &["diagnosed", "ended", "rolled-out", "taken-back", "rightly-blamed", "wrongly-blamed"];
 
+    fn is_milestone(&self) -> bool {
+        matches!(
+            self,
+            Self::Diagnosed { .. }
+                | Self::Ended { .. }
+                | Self::RolledOut
+                | Self::TakenBack { .. }
+                | Self::Blamed { .. }
+        )
+    }
+}
+
+impl OperationsEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -3,7 +3,7 @@
 //! The nodes linked together in the first second of a run are the acceptors. A node added later is only a learner.
 
 use crate::common::{BOOTSTRAP_DEADLINE, health, kv};
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{
     Appearance, CompactSort, Component, Context, LogCell, Machine, MemoryUsage, Micros, NodeId, PortAdapter, Work,
 };
@@ -11,6 +11,9 @@ use crate::sim::{
 use super::protocol::{
     InjectedBug, Message as Paxos, Output, PaxosConfig, Phase, ProposerMode, Server, Store, Timer as ServerTimer, Write,
 };
+
+const RETRY_TIMER: TimerKind = TimerKind::named("retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRY_TIMER];
 
 crate::config! {
     /// Settings of a Paxos node.
@@ -144,7 +147,7 @@ impl Component for PaxosNode {
             ServerTimer::Begun(_) | ServerTimer::Promised(..) => "promise written",
             ServerTimer::Accepted(..) => "acceptance written",
             ServerTimer::Beat => "heartbeat",
-            ServerTimer::Again => "retry",
+            ServerTimer::Again => RETRY_TIMER.name,
         }
     }
 

@@ -8,10 +8,13 @@ use crate::common::kv::{self, Op};
 use crate::common::schedule_poisson;
 use crate::common::state_machine::Command;
 use crate::common::written_values::unique_value;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue, TimerKind};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
 use super::protocol::{Client, Message as Pbft, Outcome, ReplyQuorum};
+
+const RETRY_TIMER: TimerKind = TimerKind::named("retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRY_TIMER];
 
 crate::config! {
     /// Settings of a PBFT client.
@@ -200,7 +203,7 @@ impl Component for PbftClient {
         match timer {
             Timer::Ready => "ready",
             Timer::NextOperation => "next request",
-            Timer::RequestTimeout => "retry",
+            Timer::RequestTimeout => RETRY_TIMER.name,
         }
     }
 

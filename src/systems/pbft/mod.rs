@@ -2,6 +2,8 @@
 
 mod check;
 mod client;
+mod cost;
+mod names;
 pub mod protocol;
 mod replica;
 mod state;
@@ -10,9 +12,22 @@ use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (58, KindInfo::of::<client::PbftClient>().with_unique_values()),
-        (59, KindInfo::of::<replica::PbftReplica>()),
+        (
+            58,
+            KindInfo::of::<client::PbftClient>()
+                .with_standard_names(names::PBFT_CLIENT)
+                .with_retry_timers(client::RETRY_TIMERS)
+                .with_unique_values(),
+        ),
+        (
+            59,
+            KindInfo::of::<replica::PbftReplica>()
+                .with_standard_names(&[("lies", "byzantine_behavior")])
+                .with_retry_timers(replica::RETRY_TIMERS),
+        ),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,
+    operation_step: Some(cost::operation_step),
+    ..System::EMPTY
 };

@@ -3,7 +3,7 @@
 //! The replicas linked together in the first second of a run form the group. A replica added later stands by.
 
 use crate::common::{BOOTSTRAP_DEADLINE, health};
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{
     Appearance, CompactSort, Component, Context, Dist, LogCell, Machine, MemoryUsage, Micros, NodeId, PortAdapter, Work,
 };
@@ -11,6 +11,9 @@ use crate::sim::{
 use super::protocol::{
     ByzantineBehavior, InjectedBug, Message as Pbft, Output, PbftConfig, Replica, Store, Timer as ReplicaTimer, Write,
 };
+
+const RETRANSMIT_TIMER: TimerKind = TimerKind::named("retransmit");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRANSMIT_TIMER];
 
 /// Number of recent sequence numbers that the inspector shows.
 const DISPLAYED_SLOTS: usize = 6;
@@ -135,7 +138,7 @@ impl Component for PbftReplica {
     fn timer_name(timer: &ReplicaTimer) -> &'static str {
         match timer {
             ReplicaTimer::Patience => "view change timeout",
-            ReplicaTimer::Again => "retransmit",
+            ReplicaTimer::Again => RETRANSMIT_TIMER.name,
             ReplicaTimer::Kept => "disk write",
         }
     }

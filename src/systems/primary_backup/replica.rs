@@ -3,11 +3,14 @@
 use std::rc::Rc;
 
 use crate::common::{health, kv};
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, CompactSort, Component, Context, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::protocol::{self, Output, ReplicaConfig, Role, Server, Store, Timer as ServerTimer};
 use super::view_manager::ViewManager;
+
+const RETRANSMIT_TIMER: TimerKind = TimerKind::named("retransmit");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRANSMIT_TIMER];
 
 crate::choice! {
     /// The mechanism that stops a replaced primary from serving.
@@ -199,7 +202,7 @@ impl Component for KvReplica {
             Timer::Server(ServerTimer::Stored { .. }) => "stored",
             Timer::Server(ServerTimer::Installed(_)) => "view installed",
             Timer::Server(ServerTimer::Replaced(_)) => "state transfer stored",
-            Timer::Server(ServerTimer::Again) => "retransmit",
+            Timer::Server(ServerTimer::Again) => RETRANSMIT_TIMER.name,
         }
     }
 

@@ -1,8 +1,8 @@
 //! Why a queue or a worker, or one of its settings, has no effect where it is connected.
 
+use crate::common::calls::has_call;
 use crate::model::{Advisor, ComponentKind, Site};
 use crate::systems::traffic::advice::{why_call_ignores, why_uncalled};
-use crate::systems::traffic::has_call;
 
 use super::{Consumer, Queue};
 

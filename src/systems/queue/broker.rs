@@ -3,13 +3,17 @@
 
 use crate::common::failure::FailureReason;
 use crate::common::request::Message as Request;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::protocol::{
     self, AckPolicy, Broker, BrokerConfig, DeliveryMode, MAX_MESSAGES, Message as QueueMessage, Outcome, QueueDisk,
     Write,
 };
+
+const VISIBILITY_TIMEOUT_RETRY_TIMER: TimerKind = TimerKind::named("visibility timeout retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[VISIBILITY_TIMEOUT_RETRY_TIMER];
 
 crate::config! {
     /// The settings of a message queue.
@@ -130,7 +134,7 @@ impl Component for Queue {
         crate::systems::traffic::refuse_when_full(cx, from, message);
     }
 
-    fn look(&self, _: &QueueConfig) -> Appearance {
+    fn look(&self, config: &QueueConfig) -> Appearance {
         let (visible, invisible, dead) = self.broker.counts();
         let lines = [
             ("visible", visible as u64),
@@ -139,13 +143,13 @@ impl Component for Queue {
             ("dead letters", dead as u64),
         ];
         let lines = lines.map(|(name, count)| (name, count.to_string())).to_vec();
-        Appearance { role: tr!("{} queued", visible + invisible).into(), ready: true, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(Timer::Broker(timer): &Timer) -> &'static str {
         match timer {
             protocol::Timer::Stored(..) => "disk write",
-            protocol::Timer::Visible(_) => "visibility timeout retry",
+            protocol::Timer::Visible(_) => VISIBILITY_TIMEOUT_RETRY_TIMER.name,
             protocol::Timer::Forgotten(..) => "disk delete",
         }
     }
@@ -159,6 +163,13 @@ impl Component for Queue {
 
     fn carries(&self, item: ItemId) -> bool {
         self.broker.carries(item)
+    }
+}
+
+impl FormattedRole for Queue {
+    fn role(&self, _: &QueueConfig) -> Phrase {
+        let (visible, invisible, _) = self.broker.counts();
+        phrase!("{} queued", visible + invisible)
     }
 }
 

@@ -7,14 +7,20 @@
 
 use std::hash::{Hash, Hasher};
 
+use crate::common::calls::has_call;
 use crate::common::request::RequestMeta;
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::common::rpc;
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, Work};
 use crate::systems::log::subscriptions::{self, Subscriptions};
+use crate::systems::log::{APPLY_RETRY_TIMER, JOIN_RETRY_TIMER};
+use crate::systems::traffic::SqlMessage;
 use crate::systems::traffic::dependencies::{self, CallOrder, Caller, Dependencies, FinishedTask};
-use crate::systems::traffic::{SqlMessage, has_call};
 
 use super::protocol::{Message as QueueMessage, label, number};
+
+pub(super) const RETRY_TIMERS: &[TimerKind] =
+    &[rpc::TIMEOUT_TIMER, rpc::RETRY_TIMER, rpc::HEDGE_TIMER, JOIN_RETRY_TIMER, APPLY_RETRY_TIMER];
 
 crate::config! {
     /// The settings of a queue consumer.

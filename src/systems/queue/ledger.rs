@@ -1,7 +1,8 @@
 //! A ledger: records each message's effect and its ID in one atomic write, so a redelivered message takes effect only
 //! once. Turning off `unique` injects a bug: the ledger then applies duplicates.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Disk, Dist, ItemId, Machine, Micros, NodeId, SortedMap};
 
 use super::protocol::{Message as QueueMessage, label, producer};
@@ -105,7 +106,7 @@ impl Component for Ledger {
         cx.send(to, QueueMessage::Applied { item }.into());
     }
 
-    fn look(&self, _: &LedgerConfig) -> Appearance {
+    fn look(&self, config: &LedgerConfig) -> Appearance {
         let duplicates = self.durable.counts.iter().filter(|(_, count)| **count > 1).map(|(item, _)| label(*item));
         let duplicates: Vec<String> = duplicates.take(8).collect();
         let effects: u64 = self.durable.counts.values().copied().map(u64::from).sum();
@@ -113,12 +114,7 @@ impl Component for Ledger {
         if !duplicates.is_empty() {
             lines.push(("took effect twice", duplicates.join(", ")));
         }
-        Appearance {
-            role: tr_count!(effects, "{} effect", "{} effects").into(),
-            ready: true,
-            lines,
-            ..Appearance::default()
-        }
+        Appearance { role: self.role(config).displayed().into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(Timer::Persisted(..): &Timer) -> &'static str {
@@ -127,6 +123,15 @@ impl Component for Ledger {
 
     fn carries(&self, item: ItemId) -> bool {
         self.pending_writes.contains(&item)
+    }
+}
+
+impl FormattedRole for Ledger {
+    fn role(&self, _: &LedgerConfig) -> Phrase {
+        match self.durable.counts.values().copied().map(u64::from).sum::<u64>() {
+            1 => phrase!("{} effect", 1),
+            effects => phrase!("{} effects", effects),
+        }
     }
 }
 

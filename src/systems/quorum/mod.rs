@@ -1,10 +1,14 @@
 //! Leaderless replication with read and write quorums, read repair and hinted handoff.
 
+mod names;
 mod node;
 pub mod protocol;
 mod state;
 
 use crate::model::{KindInfo, System};
 
-pub(super) const SYSTEM: System =
-    System { components: &[(29, KindInfo::of::<node::QuorumNode>())], checks: &[], view: state::VIEW };
+pub(super) const SYSTEM: System = System {
+    components: &[(29, KindInfo::of::<node::QuorumNode>().with_standard_names(names::QUORUM_NODE))],
+    view: state::VIEW,
+    ..System::EMPTY
+};

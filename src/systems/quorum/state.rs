@@ -149,5 +149,6 @@ fn ring_panel(scope: &Scope, cluster: &Cluster) -> Panel {
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     let hints = node.component::<QuorumNode>()?.2.hints().count();
-    Some(Badge::default().caption(if hints > 0 { tr!("hints: {hints}") } else { String::new() }))
+    let badge = Badge::default();
+    Some(if hints > 0 { badge.numeric_caption(tr!("hints: {hints}"), hints) } else { badge.caption("") })
 }

@@ -5,7 +5,7 @@
 
 use crate::common::chat_store::{AppendRequest, AppendResult};
 use crate::common::{BOOTSTRAP_DEADLINE, health, kv};
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{
     Appearance, CompactSort, Component, Context, ItemId, LogCell, Machine, MemoryUsage, Micros, NodeId, PortAdapter,
     Work,
@@ -15,6 +15,11 @@ use crate::systems::chat::primary_backup::Message as History;
 use super::protocol::{
     self, InjectedBug, Message as Raft, Output, RaftConfig, ReadMode, ReadQuery, Role, Server, Store, Write,
 };
+
+pub(super) const ELECTION_TIMEOUT_TIMER: TimerKind = TimerKind::named("election timeout");
+
+const MEMBERSHIP_RETRY_TIMER: TimerKind = TimerKind::named("membership retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[MEMBERSHIP_RETRY_TIMER];
 
 /// Number of recent entries that the inspector shows.
 const DISPLAYED_ENTRIES: u64 = 8;
@@ -274,8 +279,8 @@ impl Component for RaftNode {
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::MembershipRetry => "membership retry",
-            Timer::Raft(protocol::Timer::Election) => "election timeout",
+            Timer::MembershipRetry => MEMBERSHIP_RETRY_TIMER.name,
+            Timer::Raft(protocol::Timer::Election) => ELECTION_TIMEOUT_TIMER.name,
             Timer::Raft(protocol::Timer::Heartbeat) => "heartbeat",
             Timer::Raft(protocol::Timer::Transfer) => "leadership transfer timeout",
             Timer::Raft(protocol::Timer::Written(_)) => "disk write",

@@ -8,7 +8,7 @@ use crate::model::state::{
 use crate::model::{Message, Node, RecordKind};
 use crate::sim::{SortedMap, Time};
 
-use super::node::RaftNode;
+use super::node::{ELECTION_TIMEOUT_TIMER, RaftNode};
 use super::protocol::{Entry, Log, Message as Raft, Role};
 
 pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
@@ -86,7 +86,7 @@ fn badge(node: &Node, _: Time) -> Option<Badge> {
     let is_leader = matches!(server.role(), Role::Leader(_));
     let badge = Badge::value(tr!("term {}", server.term())).solid_if(is_leader);
     let badge = badge.colored_if(matches!(server.role(), Role::Candidate { .. }), Hue::Caution);
-    Some(Badge { timer: "election timeout", ..badge })
+    Some(Badge { timer: Some(ELECTION_TIMEOUT_TIMER), ..badge })
 }
 
 /// Returns the value that a Raft server has applied for a key.

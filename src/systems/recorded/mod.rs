@@ -3,8 +3,7 @@
 pub mod process;
 pub mod protocol;
 
-use crate::model::state::StateView;
 use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(72, KindInfo::of::<process::RecordedProcess>())], checks: &[], view: StateView::NONE };
+    System { components: &[(72, KindInfo::of::<process::RecordedProcess>().replayer())], ..System::EMPTY };

@@ -2,11 +2,14 @@
 
 use crate::common::incarnation::recover_counter;
 use crate::common::schedule_poisson;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, SortedMap, Time, Work};
 
 use super::protocol::{Coordinator, CoordinatorConfig, Log, LogRecord, Message as Saga, SagaEvent, Timer as SagaTimer};
 use super::service::SagaService;
+
+const RETRY_TIMER: TimerKind = TimerKind::named("retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRY_TIMER];
 
 /// More sagas than one incarnation can start.
 pub(super) const SAGAS_PER_INCARNATION: u64 = 1_000_000_000;
@@ -172,7 +175,7 @@ impl Component for SagaCoordinator {
         match timer {
             Timer::NextSaga => "next saga",
             Timer::Saga(SagaTimer::Written(_)) => "written",
-            Timer::Saga(SagaTimer::Again(_)) => "retry",
+            Timer::Saga(SagaTimer::Again(_)) => RETRY_TIMER.name,
         }
     }
 

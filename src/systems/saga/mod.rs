@@ -2,14 +2,30 @@
 
 mod check;
 mod coordinator;
+mod names;
 pub mod protocol;
 mod service;
 mod state;
 
-use crate::model::{KindInfo, System};
+use crate::model::{ComponentKind, Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(39, KindInfo::of::<coordinator::SagaCoordinator>()), (40, KindInfo::of::<service::SagaService>())],
+    components: &[
+        (
+            39,
+            KindInfo::of::<coordinator::SagaCoordinator>()
+                .with_icon(Icon::Workflow)
+                .with_standard_names(&[("keeps", "log_storage")])
+                .with_retry_timers(coordinator::RETRY_TIMERS),
+        ),
+        (
+            40,
+            KindInfo::of::<service::SagaService>()
+                .with_required_peer(coordinator::SagaCoordinator::KIND)
+                .with_standard_names(names::SAGA_SERVICE),
+        ),
+    ],
     checks: &[check::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

@@ -24,7 +24,7 @@
 use std::fmt;
 
 use crate::common::incarnation::format_serial;
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{Disk, Micros, NodeId, Port, SortedMap};
 
 /// Maximum number of sagas in progress per coordinator. Further sagas are not started.
@@ -140,10 +140,11 @@ pub enum SagaEvent {
     },
 }
 
-impl SagaEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["saga-began", "did", "declined", "undid", "saga-ended"];
+impl SystemEvent for SagaEvent {
+    const NAMES: &[&str] = &["saga-began", "did", "declined", "undid", "saga-ended"];
+}
 
+impl SagaEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

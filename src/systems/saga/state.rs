@@ -58,5 +58,6 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
-    Some(Badge::default().caption(tr!("balance {}", node.component::<SagaService>()?.2.balance)))
+    let balance = node.component::<SagaService>()?.2.balance;
+    Some(Badge::default().numeric_caption(tr!("balance {}", balance), balance))
 }

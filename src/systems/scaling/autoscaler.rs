@@ -88,11 +88,6 @@ pub struct Autoscaler {
     pub(super) replica_set: SkipIfDefault<ReplicaSet>,
 }
 
-/// Returns whether one kind can scale another on utilization or queue depth.
-pub(crate) fn can_scale(controller: &str, target: &str) -> bool {
-    controller == Autoscaler::KIND && is_workload(target)
-}
-
 /// Returns whether an autoscaler can launch nodes of this kind.
 pub(super) fn is_scalable(kind: &str) -> bool {
     is_server(kind) || kind == MulticoreMachine::KIND

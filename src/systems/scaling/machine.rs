@@ -9,11 +9,14 @@ use std::collections::VecDeque;
 
 use crate::common::failure::FailureReason;
 use crate::common::request::Message as Request;
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, SortedMap, Time, Work};
 
 use super::coherence::{Change, Message as Coherence};
 use super::protocol::Message as Scaling;
+
+const UPDATE_RETRY_TIMER: TimerKind = TimerKind::named("update retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[UPDATE_RETRY_TIMER];
 
 /// The maximum number of requests that wait for a core. Further requests are refused.
 const MAX_WAITING: usize = 10_000;
@@ -331,7 +334,7 @@ impl Component for MulticoreMachine {
         match timer {
             Timer::WarmedUp => "warm-up",
             Timer::ParallelWorkDone(_) => "parallel work done",
-            Timer::RetryChange(_) => "update retry",
+            Timer::RetryChange(_) => UPDATE_RETRY_TIMER.name,
             Timer::Resized => "resize",
             Timer::Heartbeat => "heartbeat",
         }

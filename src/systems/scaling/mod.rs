@@ -6,23 +6,39 @@ pub mod coherence;
 mod hpa;
 pub(crate) mod load_reports;
 mod machine;
+mod names;
+mod presets;
 pub mod protocol;
 mod replica_set;
 mod shared_state;
 mod state;
 
 pub(super) use autoscaler::Autoscaler;
-pub(crate) use autoscaler::can_scale;
 pub(super) use machine::MulticoreMachine;
 
-use crate::model::{KindInfo, System};
+use crate::model::{CallRole, Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (20, KindInfo::of::<Autoscaler>().with_advisor(&advice::AUTOSCALER).with_fixed(autoscaler::FIXED_SETTINGS)),
-        (66, KindInfo::of::<MulticoreMachine>()),
-        (67, KindInfo::of::<shared_state::SharedState>()),
+        (
+            20,
+            KindInfo::of::<Autoscaler>()
+                .with_icon(Icon::Scaling)
+                .with_call_role(CallRole::Autoscaler)
+                .with_advisor(&advice::AUTOSCALER)
+                .with_fixed(autoscaler::FIXED_SETTINGS),
+        ),
+        (
+            66,
+            KindInfo::of::<MulticoreMachine>()
+                .with_call_role(CallRole::Leaf)
+                .with_standard_names(names::MACHINE)
+                .with_retry_timers(machine::RETRY_TIMERS),
+        ),
+        (67, KindInfo::of::<shared_state::SharedState>().with_standard_names(&[("side", "scaling")])),
     ],
-    checks: &[],
+
     view: state::VIEW,
+    presets: presets::PRESETS,
+    ..System::EMPTY
 };

@@ -4,11 +4,12 @@
 //! balancer. A new replica gets requests once it has started. A surplus one gets no more, and is terminated when it is
 //! idle. A replica that is down is not replaced.
 
+use crate::common::calls::has_call;
 use crate::model::{ComponentKind, Node};
 use crate::sim::{CompactSort, Context, Micros, NodeId, Rotation, SortedMap, Status, Time};
 use crate::systems::log::topic;
 use crate::systems::queue::{Consumer, Queue};
-use crate::systems::traffic::{awaits_responses, has_call, is_server};
+use crate::systems::traffic::{awaits_responses, is_server};
 
 use super::autoscaler::{Autoscaler, ScalingMetric};
 use super::hpa::{Demand, Stabilizer};

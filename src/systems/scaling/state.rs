@@ -90,5 +90,5 @@ fn badge(node: &Node, _: Time) -> Option<Badge> {
     let (machine, config, _) = node.component::<MulticoreMachine>()?;
     let badge = Badge::value(format!("{}/{}", machine?.cores.iter().flatten().count(), config.cores));
     let waiting = machine?.waiting.len();
-    Some(if waiting > 0 { badge.caption(tr!("queue {waiting}")) } else { badge })
+    Some(if waiting > 0 { badge.numeric_caption(tr!("queue {waiting}"), waiting) } else { badge })
 }

@@ -2,11 +2,15 @@
 //! at the last exchange, which has a few operators.
 
 use crate::common::incarnation::format_serial;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Work};
 
 use super::exchange::Exchange;
 use super::protocol::{ALL_CALLS, CallEvent, Cause, Q931Message};
+
+const RETRY_TIMER: TimerKind = TimerKind::named("retry");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRY_TIMER];
 
 /// The maximum number of concurrent calls. Further ones are not attempted.
 pub const MAX_CALLS: usize = 20_000;
@@ -286,7 +290,7 @@ impl Component for Callers {
         Callers::schedule_next_call(cx, true);
     }
 
-    fn look(&self, _: &CallersConfig) -> Appearance {
+    fn look(&self, config: &CallersConfig) -> Appearance {
         let active = self.outgoing.values().filter(|outgoing| outgoing.state == CallState::Connected).count();
         let lines = [
             ("calls attempted", self.calls_placed),
@@ -295,7 +299,7 @@ impl Component for Callers {
             ("in progress", active as u64),
         ];
         let lines = lines.map(|(name, count)| (name, count.to_string())).to_vec();
-        Appearance { role: tr!("{active} active calls").into(), ready: true, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -304,13 +308,20 @@ impl Component for Callers {
             Timer::Answer(_) => "answer",
             Timer::HangUp(_) => "end of call",
             Timer::Timeout(_) => "call timeout",
-            Timer::RestartTimeout => "retry",
+            Timer::RestartTimeout => RETRY_TIMER.name,
             Timer::CalleeTimeout(_) => "inactivity timeout",
         }
     }
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for Callers {
+    fn role(&self, _: &CallersConfig) -> Phrase {
+        let active = self.outgoing.values().filter(|outgoing| outgoing.state == CallState::Connected).count();
+        phrase!("{active} active calls")
     }
 }
 

@@ -1,6 +1,7 @@
 //! A telephone exchange, which routes its subscribers' calls over circuits to the destination exchange.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter};
 
 use super::callers::Callers;
@@ -116,11 +117,19 @@ impl Component for Exchange {
         let total = groups.len() * config.circuits as usize;
         let mut lines = vec![("calls", self.switch.calls().to_string())];
         lines.extend(groups.iter().map(|(to, busy)| ("circuits in use", tr!("{busy} of {} to {to}", config.circuits))));
-        Appearance { role: tr!("{busy} of {total} in use").into(), ready: busy < total, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: busy < total, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &protocol::Timer) -> &'static str {
         timer.name()
+    }
+}
+
+impl FormattedRole for Exchange {
+    fn role(&self, config: &ExchangeConfig) -> Phrase {
+        let busy: usize = self.switch.neighbours().map(|to| self.switch.busy(to)).sum();
+        let total = self.switch.neighbours().count() * config.circuits as usize;
+        phrase!("{busy} of {total} in use")
     }
 }
 

@@ -22,6 +22,7 @@
 //! Simplifications: the exchanges are fully meshed, all digits arrive at once, IAM needs no continuity check, and
 //! timers have the shortest values that the standard allows.
 
+use crate::model::SystemEvent;
 use crate::sim::{CompactSort, Micros, NodeId, Port, SortedMap, Time, Unhashed};
 
 use super::callers::call_name;
@@ -120,11 +121,11 @@ pub enum CallEvent {
     Over { call: u64 },
 }
 
-impl CallEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] =
-        &["seized", "through", "freed", "dual-seizure", "detoured", "gapped", "call-over"];
+impl SystemEvent for CallEvent {
+    const NAMES: &[&str] = &["seized", "through", "freed", "dual-seizure", "detoured", "gapped", "call-over"];
+}
 
+impl CallEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -1,6 +1,7 @@
 //! Why a traffic component, or one of its settings, has no effect where it is connected.
 
 use crate::common::balancing::BalancingConfig;
+use crate::common::calls::has_call;
 use crate::common::rpc::RpcConfig;
 use crate::model::{Advisor, ComponentKind, Site, find_kind};
 use crate::sim::{Config, FieldKind, FieldType, Shares, Value};
@@ -10,7 +11,7 @@ use crate::systems::scaling::MulticoreMachine;
 use super::cache::Cache;
 use super::database::Database;
 use super::generator::LoadGenerator;
-use super::wiring::{RATE_LIMITER, SERVING_KINDS, has_call, has_call_settings, is_balancer, is_server, sends_to};
+use super::wiring::{RATE_LIMITER, SERVING_KINDS, is_balancer, is_server, sends_to};
 
 pub(super) const GENERATOR: Advisor = Advisor {
     why_idle: |site| {
@@ -43,7 +44,7 @@ pub(super) const CACHE: Advisor = Advisor {
     why_idle: |site| {
         let stores_keys = |caller: Site| {
             let is_arrow = has_call(site.templates, caller.group, site.group);
-            is_arrow && find_kind(caller.template().kind).is_some_and(has_call_settings)
+            is_arrow && find_kind(caller.template().kind).is_some_and(|kind| kind.call_role.has_call_settings())
         };
         let is_never_filled = backends(site).next().is_none() && !callers(site).any(stores_keys);
         why_uncalled(site)

@@ -20,8 +20,8 @@ use crate::common::request::{Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{
-    Appearance, CompactSort, Component, Context, Dist, Machine, Micros, NodeId, Port, PortAdapter, QueueState,
-    RngStream, SkipIfDefault, Time, Unhashed, Work,
+    Appearance, CompactSort, Component, Context, Dist, Machine, MappedPort, Micros, NodeId, Port, PortAdapter,
+    PortMapping, QueueState, RngStream, SkipIfDefault, Time, Unhashed, Work,
 };
 use crate::systems::election::protocol::{self as election, ElectionConfig, Elector, HandlerEnv, Output};
 
@@ -30,8 +30,6 @@ pub(super) use connections::KEEPALIVE_INTERVAL;
 use protocol::Message as SqlMessage;
 use replication::{Replica, Stored};
 
-/// The largest group. Its nodes form a full mesh without a link in the document.
-pub const MAX_REPLICAS: u32 = 16;
 /// The number of heartbeats within `failover_time`.
 const HEARTBEATS_PER_TIMEOUT: u64 = 5;
 
@@ -134,7 +132,11 @@ fn with_election<T>(
         shuffle: 0,
         mistake: election::InjectedBug::None,
     };
-    action(&mut HandlerEnv { port: &mut ElectionPort(cx), rules: &config, members: &members })
+    action(&mut HandlerEnv {
+        port: &mut MappedPort { cx, mapping: ElectionMapping },
+        rules: &config,
+        members: &members,
+    })
 }
 
 fn join_election(env: &mut HandlerEnv<'_, ElectionPort<'_, '_>>) -> Elector {
@@ -325,33 +327,23 @@ impl ComponentKind for Database {
 }
 
 /// The election's view of the node, with [mirrored](mirror_id) IDs.
-struct ElectionPort<'c, 'a>(&'c mut Context<'a, Database>);
+struct ElectionMapping;
 
-impl Port for ElectionPort<'_, '_> {
+type ElectionPort<'c, 'a> = MappedPort<'c, 'a, Database, ElectionMapping>;
+
+impl PortMapping<Database> for ElectionMapping {
     type Message = election::Message;
     type Timer = election::Timer;
     type Write = ();
 
-    fn id(&self) -> NodeId {
-        mirror_id(self.0.id())
+    fn id(&self, host: NodeId) -> NodeId {
+        mirror_id(host)
     }
-    fn now(&self) -> Time {
-        self.0.now()
+    fn send(&self, cx: &mut Context<Database>, to: NodeId, message: election::Message) {
+        cx.send(mirror_id(to), Message::Election(message));
     }
-    fn rng(&mut self) -> &mut RngStream {
-        self.0.rng()
+    fn wrap_timer(&self, timer: election::Timer) -> Timer {
+        Timer::Election(timer)
     }
-    fn send(&mut self, to: NodeId, message: election::Message) {
-        self.0.send(mirror_id(to), Message::Election(message));
-    }
-    fn set(&mut self, timer: election::Timer, delay: Micros) {
-        self.0.set(Timer::Election(timer), delay);
-    }
-    fn cancel(&mut self, timer: &election::Timer) {
-        self.0.cancel(&Timer::Election(timer.clone()));
-    }
-    fn persist(&mut self, (): (), _: Option<election::Timer>) {}
-    fn note(&mut self, line: String) {
-        self.0.note(line);
-    }
+    fn persist(&self, _: &mut Context<Database>, (): (), _: Option<Timer>) {}
 }

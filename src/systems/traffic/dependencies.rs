@@ -11,12 +11,14 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::calls::{CallConfig, RequestFilter};
 use crate::common::failure::{FailureReason, RequestResult};
 use crate::common::request::{Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Message, Settings};
 use crate::sim::{
-    CompactSort, Component, Config, Context, Micros, NodeId, Port, RngStream, SkipIfDefault, SortedMap, Time,
+    CompactSort, Component, Config, Context, MappedPort, Micros, NodeId, Port, PortMapping, RngStream, SkipIfDefault,
+    SortedMap, Time,
 };
 use crate::systems::log::topic::Topic;
 use crate::systems::queue::Queue;
@@ -26,62 +28,12 @@ use super::cache::Cache;
 use super::database::{Database, KEEPALIVE_INTERVAL};
 
 crate::choice! {
-    /// The requests that need a dependency.
-    pub enum RequestFilter {
-        /// Every request makes the call.
-        All = "all",
-        /// Writes make the call, and so do reads that were not found in a cache.
-        Misses = "cache-misses",
-        /// Only reads make the call.
-        Reads = "reads",
-        /// Only writes make the call.
-        Writes = "writes",
-    }
-}
-
-crate::choice! {
     /// The way in which a request calls several dependencies.
     pub enum CallOrder {
         /// One call after another, in the order of the links. Their latencies add up.
         Sequential = "sequential",
         /// All calls at once. The request waits for the slowest.
         Parallel = "parallel",
-    }
-}
-
-crate::config! {
-    /// The settings of the calls to one dependency.
-    pub struct CallConfig {
-        /// The requests that make this call.
-        requests: RequestFilter = RequestFilter::All;
-        /// The fraction of those requests, from 0 to 1, that make this call.
-        share: f64 = 1.0, in 0.0, 1.0;
-        /// Whether the request succeeds even if this call fails (graceful degradation).
-        optional: bool = false;
-        /// The load balancing policy for choosing a replica. Calls to a cache default to consistent-hash.
-        choice: BalancingPolicy = BalancingPolicy::LeastConnections;
-        later:
-        /// The connections that each instance of the caller keeps open to each database node. A query waits for a free one
-        /// for at most `max_wait`. With 0, callers share the database's connections, as through a pooling proxy.
-        pool_size: u32 = 0, in 0, 10000;
-    }
-    with choosing: BalancingConfig;
-    with calling: RpcConfig;
-}
-
-impl CallConfig {
-    /// Returns the default settings of calls to a component kind.
-    pub fn for_callee(kind: &str) -> CallConfig {
-        let defaults = CallConfig::default();
-        match kind {
-            Cache::KIND => CallConfig { choice: BalancingPolicy::ConsistentHash, ..defaults },
-            Topic::KIND => CallConfig { choice: BalancingPolicy::Remainder, ..defaults },
-            _ => defaults,
-        }
-    }
-
-    fn call_policy(&self) -> CallPolicy<'_> {
-        CallPolicy::new(self.choice, &self.choosing, &self.calling)
     }
 }
 
@@ -423,7 +375,11 @@ impl Dependencies {
         if super::discover(cx, &mut calls.chooser, servers) && *kind == DependencyKind::PooledDatabase {
             calls.chooser.require_connections();
         }
-        action(calls, &mut DependencyPort { cx, dependency: index as u32 }, &config.call_policy())
+        action(
+            calls,
+            &mut MappedPort { cx, mapping: DependencyMapping { dependency: index as u32 } },
+            &config.call_policy(),
+        )
     }
 }
 
@@ -442,36 +398,20 @@ impl Dependency {
 }
 
 /// Tags each timer with its dependency.
-struct DependencyPort<'c, 'a, C: Caller> {
-    cx: &'c mut Context<'a, C>,
+struct DependencyMapping {
     dependency: u32,
 }
 
-impl<C: Caller> Port for DependencyPort<'_, '_, C> {
+impl<C: Caller> PortMapping<C> for DependencyMapping {
     type Message = Request;
     type Timer = rpc::Timer;
     type Write = ();
 
-    fn id(&self) -> NodeId {
-        self.cx.id()
+    fn send(&self, cx: &mut Context<C>, to: NodeId, message: Request) {
+        cx.send(to, message.into());
     }
-    fn now(&self) -> Time {
-        self.cx.now()
+    fn wrap_timer(&self, timer: rpc::Timer) -> C::Timer {
+        C::wrap_timer(Timer::Call { dependency: self.dependency, timer })
     }
-    fn rng(&mut self) -> &mut RngStream {
-        self.cx.rng()
-    }
-    fn send(&mut self, to: NodeId, message: Request) {
-        self.cx.send(to, message.into());
-    }
-    fn set(&mut self, timer: rpc::Timer, delay: Micros) {
-        self.cx.set(C::wrap_timer(Timer::Call { dependency: self.dependency, timer }), delay);
-    }
-    fn cancel(&mut self, timer: &rpc::Timer) {
-        self.cx.cancel(&C::wrap_timer(Timer::Call { dependency: self.dependency, timer: timer.clone() }));
-    }
-    fn persist(&mut self, (): (), _: Option<rpc::Timer>) {}
-    fn note(&mut self, line: String) {
-        self.cx.note(line);
-    }
+    fn persist(&self, _: &mut Context<C>, (): (), _: Option<C::Timer>) {}
 }

@@ -11,10 +11,10 @@ use crate::common::balancing::{BalancingConfig, BalancingPolicy};
 use crate::common::failure::{ERRORS_BY_REASON, FailureReason};
 use crate::common::request::{self, Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, Glyph, LoadSource, Message, Metric};
 use crate::sim::{
-    Appearance, Component, Context, Micros, NodeId, OptionalDist, PortAdapter, RngStream, SkipIfDefault, SortedMap,
-    Time, Unhashed, Work, short_branch_probability,
+    Appearance, Component, Context, FieldType, Micros, NodeId, OptionalDist, PortAdapter, RngStream, SkipIfDefault,
+    SortedMap, Time, Unhashed, Work, short_branch_probability,
 };
 
 use super::rate_profile::{RateProfile, RateShape};
@@ -434,6 +434,16 @@ impl Component for LoadGenerator {
         Work::None
     }
 }
+
+pub(super) const LOAD_SOURCE: LoadSource = LoadSource {
+    outstanding_requests: |node| {
+        let state = node.component::<LoadGenerator>().and_then(|(state, ..)| state);
+        state.map_or(0, |generator| generator.in_flight.len())
+    },
+    ignores_rate: |settings, rate| {
+        rate == "peak_rate" && settings.get("shape").is_none_or(|shape| *shape == RateShape::Steady.to_value())
+    },
+};
 
 impl ComponentKind for LoadGenerator {
     const KIND: &'static str = "generator";

@@ -7,6 +7,8 @@ mod database;
 pub(crate) mod dependencies;
 mod generator;
 mod load_balancer;
+mod names;
+mod presets;
 mod rate_profile;
 mod server;
 mod state;
@@ -14,46 +16,85 @@ mod wiring;
 
 #[cfg(test)]
 pub(crate) use wiring::is_idle;
-pub(crate) use wiring::{
-    MAX_REPLICAS, awaits_responses, call_settings_kind, callers, can_call, has_call, has_call_settings, is_balancer,
-    is_job_source, is_replicated, is_server, refuse_when_full, sends_to, why_cannot_call,
-};
 pub use wiring::{SERVING_KINDS, needs_backend};
+pub(crate) use wiring::{awaits_responses, callers, is_balancer, is_server, refuse_when_full, sends_to};
 use wiring::{backends, backpressure_lines, blocked_since, discover, job_id, request_weights, serving_peers};
 
 pub use database::protocol::Message as SqlMessage;
-pub(crate) use dependencies::CallConfig;
-pub(crate) use state::{SATURATION_THRESHOLD, bottleneck};
 
 pub(super) use load_balancer::LoadBalancer;
 pub(super) use server::Server;
 
-use crate::model::{KindInfo, System};
+use crate::common::rpc;
+use crate::model::{CallRole, Icon, KindInfo, System};
+
+const BALANCER: KindInfo = KindInfo::of::<LoadBalancer>()
+    .with_backend_rule(|_| true)
+    .with_call_role(CallRole::Proxy)
+    .with_standard_names(names::DISPATCHER)
+    .with_retry_timers(rpc::RETRY_TIMERS)
+    .with_advisor(&advice::BALANCER);
+const SERVER: KindInfo = KindInfo::of::<Server>()
+    .with_backend_rule(wiring::server_needs_backend)
+    .with_call_role(CallRole::Service)
+    .with_standard_names(names::SERVER)
+    .with_retry_timers(rpc::RETRY_TIMERS)
+    .with_advisor(&advice::SERVER);
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (6, KindInfo::of::<generator::LoadGenerator>().with_advisor(&advice::GENERATOR)),
-        (7, KindInfo::of::<LoadBalancer>().with_advisor(&advice::BALANCER)),
-        (8, KindInfo::of::<Server>().with_advisor(&advice::SERVER)),
-        (21, KindInfo::of::<cache::Cache>().with_advisor(&advice::CACHE)),
-        (73, KindInfo::of::<database::Database>().with_advisor(&advice::DATABASE).with_fixed(database::FIXED_SETTINGS)),
+        (
+            6,
+            KindInfo::of::<generator::LoadGenerator>()
+                .with_load_source(&generator::LOAD_SOURCE)
+                .with_call_role(CallRole::Clients)
+                .with_standard_names(names::GENERATOR)
+                .with_retry_timers(rpc::RETRY_TIMERS)
+                .with_advisor(&advice::GENERATOR),
+        ),
+        (7, BALANCER),
+        (8, SERVER),
+        (
+            21,
+            KindInfo::of::<cache::Cache>()
+                .with_icon(Icon::Zap)
+                .with_backend_rule(|_| true)
+                .with_call_role(CallRole::Cache)
+                .with_standard_names(names::CACHE)
+                .with_retry_timers(rpc::RETRY_TIMERS)
+                .with_advisor(&advice::CACHE),
+        ),
+        (
+            73,
+            KindInfo::of::<database::Database>()
+                .with_call_role(CallRole::Database)
+                .with_retry_timers(rpc::RETRY_TIMERS)
+                .with_advisor(&advice::DATABASE)
+                .with_fixed(database::FIXED_SETTINGS),
+        ),
         (
             74,
-            KindInfo::of::<LoadBalancer>().with_advisor(&advice::BALANCER).variant(
-                wiring::RATE_LIMITER,
-                "Rate limiter",
-                "Admits requests at a fixed average rate with a token bucket, and rejects the rest.",
-            ),
+            BALANCER
+                .variant(
+                    wiring::RATE_LIMITER,
+                    "Rate limiter",
+                    "Admits requests at a fixed average rate with a token bucket, and rejects the rest.",
+                )
+                .with_icon(Icon::Funnel),
         ),
         (
             75,
-            KindInfo::of::<Server>().with_advisor(&advice::SERVER).variant(
-                wiring::EXTERNAL_API,
-                "External API",
-                "A third-party service with its own latency, concurrency limit and error rate.",
-            ),
+            SERVER
+                .variant(
+                    wiring::EXTERNAL_API,
+                    "External API",
+                    "A third-party service with its own latency, concurrency limit and error rate.",
+                )
+                .with_icon(Icon::Globe),
         ),
     ],
-    checks: &[],
+
     view: state::VIEW,
+    presets: presets::PRESETS,
+    ..System::EMPTY
 };

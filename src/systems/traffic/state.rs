@@ -8,8 +8,6 @@ mod tasks;
 mod utilization;
 mod zones;
 
-pub(crate) use utilization::{SATURATION_THRESHOLD, bottleneck};
-
 use crate::model::state::{
     Badge, Hue, Panel, PanelPriority, Sampler, Scope, StateView, Tracks, format_percent, owner_hue, ratio,
 };
@@ -23,6 +21,7 @@ use super::load_balancer::LoadBalancer;
 use super::server::Server;
 
 pub(super) const VIEW: StateView = StateView {
+    bottleneck: utilization::bottleneck,
     panels,
     badge,
     observers: || vec![Box::new(Sampler(count_requests)), Box::new(tail::RecentCalls::default())],
@@ -75,7 +74,11 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
         let is_panicking = balancer?.calls.chooser.is_panicking(&config.choosing, now);
         let badge = if is_panicking { badge.caption(tr!("panic mode")) } else { badge };
         let waiting = balancer?.calls.queued();
-        let badge = if waiting > 0 && badge.caption.is_none() { badge.caption(tr!("queue {waiting}")) } else { badge };
+        let badge = if waiting > 0 && badge.caption.is_none() {
+            badge.numeric_caption(tr!("queue {waiting}"), waiting)
+        } else {
+            badge
+        };
         let is_limiter = node.kind == super::wiring::RATE_LIMITER && badge.caption.is_none();
         return Some(if is_limiter { badge.caption(tr!("limit {}/s", PlainNumber(config.limit))) } else { badge });
     }

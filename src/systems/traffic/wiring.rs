@@ -1,19 +1,20 @@
 //! Which neighbors of a component serve its requests.
 
 use crate::common::balancing::{BalancingPolicy, ServerSelector};
+use crate::common::calls::has_call;
 use crate::common::failure::FailureReason;
 use crate::common::request::Message as Request;
 use crate::common::rpc::RpcClient;
-use crate::model::{ComponentKind, KindInfo, Message, Node, Settings};
+use crate::model::{ComponentKind, Message, Node, Settings};
 use crate::sim::{Component, Context, NodeId, Peer, Template, Time, Value};
 use crate::systems::log::topic::Topic;
 use crate::systems::queue::{Consumer, Queue};
+use crate::systems::scaling::MulticoreMachine;
 use crate::systems::scaling::protocol::Message as Scaling;
-use crate::systems::scaling::{Autoscaler, MulticoreMachine};
 
 use super::cache::Cache;
 use super::database::Database;
-pub(crate) use super::database::MAX_REPLICAS;
+#[cfg(test)]
 use super::generator::LoadGenerator;
 use super::load_balancer::LoadBalancer;
 use super::server::Server;
@@ -33,11 +34,6 @@ pub const SERVING_KINDS: &[&str] = &[
     EXTERNAL_API,
     Topic::KIND,
 ];
-
-/// Returns whether the document declares a call from one group to another.
-pub(crate) fn has_call(templates: &[Template<Message>], from: u32, to: u32) -> bool {
-    templates[from as usize].calls.iter().any(|(callee, _)| *callee == to)
-}
 
 /// Returns whether requests go from one group to another. Over a link that is not a call, they go to the later group.
 pub(crate) fn sends_to(templates: &[Template<Message>], from: u32, to: u32) -> bool {
@@ -110,50 +106,6 @@ pub(crate) fn is_balancer(kind: &str) -> bool {
     matches!(kind, LoadBalancer::KIND | RATE_LIMITER)
 }
 
-/// Returns whether a kind stores requests as jobs for workers.
-pub(crate) fn is_job_source(kind: &str) -> bool {
-    matches!(kind, Queue::KIND | Topic::KIND)
-}
-
-/// Returns whether a kind can be the caller of a call.
-pub(crate) fn can_call(kind: &KindInfo) -> bool {
-    has_call_settings(kind)
-        || matches!(kind.component, LoadGenerator::KIND | LoadBalancer::KIND | Cache::KIND | Queue::KIND | Topic::KIND)
-}
-
-/// Returns whether each call of a kind has its own settings. Other kinds balance over all their callees as one pool.
-pub(crate) fn has_call_settings(kind: &KindInfo) -> bool {
-    matches!(kind.component, Server::KIND | Consumer::KIND)
-}
-
-/// Returns the kind whose standard setting names also apply to a call.
-pub(crate) fn call_settings_kind() -> &'static KindInfo {
-    &const { KindInfo::of::<Server>() }
-}
-
-/// Returns whether the nodes of a group are linked to each other even if the document has no such link.
-pub(crate) fn is_replicated(kind: &str) -> bool {
-    matches!(kind, Database::KIND | Topic::KIND)
-}
-
-/// Returns why one kind cannot call another, if it cannot.
-pub(crate) fn why_cannot_call(from: &KindInfo, to: &KindInfo) -> Option<&'static str> {
-    match (from.name, to.name) {
-        (Queue::KIND | Topic::KIND, Consumer::KIND) => None,
-        (_, Autoscaler::KIND) | (Autoscaler::KIND, _) => {
-            Some("an autoscaler attaches to a service or a worker, and makes no calls")
-        }
-        (_, LoadGenerator::KIND) => Some("clients only send requests"),
-        (Queue::KIND, _) => Some("a queue delivers only to workers"),
-        (Topic::KIND, _) => Some("a log delivers only to workers"),
-        (_, Consumer::KIND) => Some("a worker takes its jobs from a queue, so put a queue in between"),
-        (Database::KIND, _) => Some("a database only answers queries"),
-        _ if !can_call(from) => Some("the caller has its own protocol and sends no requests"),
-        _ if !SERVING_KINDS.contains(&to.name) => Some("the callee has its own protocol and serves no requests"),
-        _ => None,
-    }
-}
-
 /// Returns the time since which each blocked thread of a node has been waiting.
 pub(super) fn blocked_since(node: &Node) -> impl Iterator<Item = Time> {
     let server = node.component::<Server>().and_then(|(state, ..)| Some(&state?.dependencies));
@@ -187,15 +139,13 @@ pub(crate) fn is_idle(node: &Node) -> bool {
 
 /// Returns whether a component of this kind and with these settings needs a backend to serve requests.
 pub fn needs_backend(kind: &str, settings: &Settings) -> bool {
+    crate::common::calls::needs_backend(kind, settings)
+}
+
+pub(super) fn server_needs_backend(settings: &Settings) -> bool {
     let is_positive = |field: &str| matches!(settings.get(field), Some(Value::Number(number)) if *number > 0.0);
-    match kind {
-        LoadBalancer::KIND | Cache::KIND | RATE_LIMITER => true,
-        // A server with `onward` names its targets explicitly.
-        Server::KIND | EXTERNAL_API => {
-            (is_positive("fanout") || is_positive("parts")) && !settings.contains_key("onward")
-        }
-        _ => false,
-    }
+    // A server with `onward` names its targets explicitly.
+    (is_positive("fanout") || is_positive("parts")) && !settings.contains_key("onward")
 }
 
 /// Returns the peers that serve requests.
@@ -207,4 +157,14 @@ pub(super) fn serving_peers(peers: &[Peer]) -> impl Iterator<Item = &Peer> + Clo
 pub(super) fn backpressure_lines(calls: &RpcClient) -> impl Iterator<Item = (&'static str, String)> {
     let lines = [("pending requests", calls.queued()), ("breakers open", calls.chooser.open())];
     lines.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| (name, count.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn serving_kinds_agree_with_the_call_roles() {
+        for kind in crate::model::KINDS {
+            assert_eq!(super::SERVING_KINDS.contains(&kind.name), kind.call_role.serves_requests(), "{}", kind.name);
+        }
+    }
 }

@@ -3,7 +3,7 @@
 
 use crate::common::health;
 use crate::common::incarnation::recover_counter;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, TimerKind};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::participant::TxParticipant;
@@ -11,6 +11,9 @@ use super::protocol::{
     Change, Coordinator, CoordinatorConfig, CoordinatorLog, CoordinatorTimer, CoordinatorWrite, LogMode,
     Message as Commit, Presumption, Step,
 };
+
+const RETRANSMIT_DECISION_TIMER: TimerKind = TimerKind::named("retransmit decision");
+pub(super) const RETRY_TIMERS: &[TimerKind] = &[RETRANSMIT_DECISION_TIMER];
 
 /// Maximum number of participants in a transfer.
 const MAX_PARTICIPANTS: u32 = 16;
@@ -180,7 +183,7 @@ impl Component for TxCoordinator {
             Timer::Protocol(CoordinatorTimer::Ready) => "ready",
             Timer::Protocol(CoordinatorTimer::Votes(_)) => "vote timeout",
             Timer::Protocol(CoordinatorTimer::Decided(_)) => "decision written",
-            Timer::Protocol(CoordinatorTimer::Again(_)) => "retransmit decision",
+            Timer::Protocol(CoordinatorTimer::Again(_)) => RETRANSMIT_DECISION_TIMER.name,
         }
     }
 

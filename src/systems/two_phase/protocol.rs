@@ -30,7 +30,7 @@ pub use participant::{
 use std::rc::Rc;
 
 use crate::common::incarnation::format_serial;
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{CompactSort, NodeId};
 
 /// Maximum number of open transactions per node. Beyond it, a coordinator begins none and a participant votes No.
@@ -263,11 +263,20 @@ pub enum Step {
     Ended,
 }
 
-impl TwoPhaseEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] =
+impl SystemEvent for TwoPhaseEvent {
+    const NAMES: &[&str] =
         &["tx-began", "voted-yes", "voted-no", "in-doubt", "votes-late", "tx-committed", "tx-aborted", "tx-ended"];
 
+    fn is_milestone(&self) -> bool {
+        matches!(self.step, Step::InDoubt)
+    }
+
+    fn exported_field(&self) -> Option<(&'static str, String)> {
+        Some(("transaction", self.tx.exported()))
+    }
+}
+
+impl TwoPhaseEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self.step {

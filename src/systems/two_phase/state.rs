@@ -39,7 +39,7 @@ fn decision(at: Time, commit: bool) -> Span {
 
 /// Returns the time of a node's first crash from `since` on.
 fn next_crash(scope: &Scope, id: NodeId, since: Time) -> Option<Time> {
-    let crashes = scope.faults().iter().filter(|fault| fault.node == id && fault.name == "down");
+    let crashes = scope.faults().iter().filter(|fault| fault.node == id && fault.is_crash());
     crashes.map(|fault| fault.from).filter(|at| *at >= since).min()
 }
 

@@ -4,6 +4,7 @@
 
 mod check;
 pub(super) mod check_state;
+mod names;
 mod outputs;
 pub mod protocol;
 mod sensor;
@@ -13,13 +14,27 @@ mod voter;
 pub(super) use sensor::Sensor;
 pub(super) use voter::SoftwareDiversity;
 
-use crate::model::{KindInfo, System};
+use crate::model::{Icon, KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (26, KindInfo::of::<Sensor>().with_fixed(sensor::FIXED_SETTINGS)),
-        (27, KindInfo::of::<voter::Voter>()),
+        (
+            26,
+            KindInfo::of::<Sensor>()
+                .with_icon(Icon::Gauge)
+                .with_standard_names(names::SENSOR)
+                .with_formatted_role::<Sensor>()
+                .with_fixed(sensor::FIXED_SETTINGS),
+        ),
+        (
+            27,
+            KindInfo::of::<voter::Voter>()
+                .with_icon(Icon::Vote)
+                .with_standard_names(&[("apart", "tolerance")])
+                .with_formatted_role::<voter::Voter>(),
+        ),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,
+    ..System::EMPTY
 };

@@ -11,7 +11,7 @@
 //! sensors, which never agree exactly. A median has no such requirement: if fewer than half of the inputs are faulty,
 //! it lies between two correct ones. A single faulty input can shift a mean arbitrarily.
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{CompactSort, NodeId, SortedMap};
 
 /// The maximum number of inputs per voter. Further ones are ignored.
@@ -93,10 +93,11 @@ pub enum VoteEvent {
     },
 }
 
-impl VoteEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["sensed", "heard", "acted"];
+impl SystemEvent for VoteEvent {
+    const NAMES: &[&str] = &["sensed", "heard", "acted"];
+}
 
+impl VoteEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -4,7 +4,8 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FixedSetting, FormattedRole, Glyph, Message};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, Time, Work};
 use crate::systems::aircraft::Airframe;
 use crate::systems::aircraft::FlightComputer;
@@ -194,8 +195,7 @@ impl Component for Sensor {
         let faulty = self.failed || config.fault != SensorFault::None;
         let display = |value: i64| if self.measures_pitch { degrees(value) } else { value.to_string() };
         let lines = vec![("measured", display(self.reading)), ("reported", display(self.reported))];
-        let role = tr!("{} {}", if faulty { "faulty:" } else { "reports" }, display(self.reported));
-        Appearance { role: role.into(), ready: !self.failed, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: !self.failed, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -207,6 +207,14 @@ impl Component for Sensor {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for Sensor {
+    fn role(&self, config: &SensorConfig) -> Phrase {
+        let faulty = self.failed || config.fault != SensorFault::None;
+        let reported = if self.measures_pitch { degrees(self.reported) } else { self.reported.to_string() };
+        phrase!("{} {}", if faulty { "faulty:" } else { "reports" }, reported)
     }
 }
 

@@ -5,7 +5,8 @@
 //! Its software can have a design flaw above some value. With identical programs, every voter has the flaw. With
 //! dissimilar programs, 1 in 3 does.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{Appearance, CompactSort, Component, Context, Dist, Machine, Micros, NodeId, SortedMap};
 
 use super::protocol::{MAX_INPUTS, MAX_ROUNDS, MidValueSelector, Sample, Tolerance, VoteEvent, VotingRule, vote};
@@ -153,18 +154,23 @@ impl Component for Voter {
         self.close_round(cx, round);
     }
 
-    fn look(&self, _: &VoterConfig) -> Appearance {
+    fn look(&self, config: &VoterConfig) -> Appearance {
         let mut lines = vec![
             ("output", self.output.map_or("none".to_owned(), |value| value.to_string())),
             ("rounds without an output", self.rounds_without_output.to_string()),
         ];
         lines.extend(self.monitor.excluded().iter().map(|input| ("excluded", input.to_string())));
-        let role = self.output.map_or("voting".to_owned(), |value| tr!("output {value}"));
-        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(_: &Timer) -> &'static str {
         "voting window"
+    }
+}
+
+impl FormattedRole for Voter {
+    fn role(&self, _: &VoterConfig) -> Phrase {
+        self.output.map_or(phrase!("voting"), |value| phrase!("output {value}"))
     }
 }
 

@@ -133,12 +133,9 @@ fn event_entries<M: SerializeMap>(map: &mut M, event: &Event, world: &World) -> 
             }
         }
         Event::Books(ledger) => {
-            for substance in crate::systems::body::protocol::SUBSTANCES {
-                map.serialize_entry(substance.name(), &ledger.holds.get(substance))?;
+            for (substance, amount) in ledger.holdings() {
+                map.serialize_entry(substance, &amount)?;
             }
-        }
-        Event::Transaction(event) => {
-            map.serialize_entry("transaction", &world.expand_released_names(&event.tx.exported()))?
         }
         Event::Elected { term } => map.serialize_entry("term", term)?,
         Event::Appended { term, index, entries } | Event::Restored { term, index, entries } => {
@@ -181,7 +178,10 @@ fn event_entries<M: SerializeMap>(map: &mut M, event: &Event, world: &World) -> 
             }
         }
         Event::Incarnated { incarnation } => map.serialize_entry("incarnation", &incarnation.to_string())?,
-        _ => map.serialize_entry("told", &world.expand_names(&event.sentence().unwrap_or_default()))?,
+        _ => match event.exported_field() {
+            Some((key, value)) => map.serialize_entry(key, &world.expand_released_names(&value))?,
+            None => map.serialize_entry("told", &world.expand_names(&event.sentence().unwrap_or_default()))?,
+        },
     }
     Ok(())
 }

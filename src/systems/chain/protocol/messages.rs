@@ -4,7 +4,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use crate::common::state_machine::{Command, StateMachine};
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{Disk, Micros, NodeId, Time};
 
 /// A numbered configuration of the chain.
@@ -216,10 +216,11 @@ pub enum ChainEvent {
     },
 }
 
-impl ChainEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["formed", "took", "transferred"];
+impl SystemEvent for ChainEvent {
+    const NAMES: &[&str] = &["formed", "took", "transferred"];
+}
 
+impl ChainEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

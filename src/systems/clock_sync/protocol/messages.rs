@@ -1,6 +1,6 @@
 //! The messages and events of time servers, clients, observers and registers.
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::Micros;
 
 /// A clock reading in microseconds. It is signed because a slow clock can read earlier than the start of the run.
@@ -154,10 +154,11 @@ pub enum ClockSyncEvent {
     },
 }
 
-impl ClockSyncEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["synchronised", "undecided", "reads-clock", "older-wins"];
+impl SystemEvent for ClockSyncEvent {
+    const NAMES: &[&str] = &["synchronised", "undecided", "reads-clock", "older-wins"];
+}
 
+impl ClockSyncEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

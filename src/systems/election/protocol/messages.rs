@@ -1,6 +1,6 @@
 //! Election messages and events.
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::NodeId;
 
 /// A message between electors. The first five belong to the bully algorithm and are named after the paper's procedures.
@@ -124,10 +124,15 @@ pub enum ElectionEvent {
     Follows { coordinator: NodeId },
 }
 
-impl ElectionEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["called", "stepped-aside", "coordinates", "follows"];
+impl SystemEvent for ElectionEvent {
+    const NAMES: &[&str] = &["called", "stepped-aside", "coordinates", "follows"];
 
+    fn is_milestone(&self) -> bool {
+        matches!(self, Self::Coordinates { .. })
+    }
+}
+
+impl ElectionEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{NodeId, Time};
 
 /// A unique timestamp. Of two entries for the same key, the one with the later timestamp wins.
@@ -144,10 +144,11 @@ pub enum GossipEvent {
     Found(Rc<[Entry]>),
 }
 
-impl GossipEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["published", "deleted", "learnt", "lost-interest", "discarded", "found"];
+impl SystemEvent for GossipEvent {
+    const NAMES: &[&str] = &["published", "deleted", "learnt", "lost-interest", "discarded", "found"];
+}
 
+impl GossipEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

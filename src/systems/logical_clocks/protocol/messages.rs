@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{NodeId, Time};
 use crate::systems::logical_clocks::auditor::snapshot_name;
 use crate::systems::logical_clocks::clocks::{LogicalTime, VectorClock};
@@ -209,10 +209,11 @@ pub enum BankEvent {
     },
 }
 
-impl BankEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["opened", "paid", "got", "recorded", "closed", "totalled"];
+impl SystemEvent for BankEvent {
+    const NAMES: &[&str] = &["opened", "paid", "got", "recorded", "closed", "totalled"];
+}
 
+impl BankEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

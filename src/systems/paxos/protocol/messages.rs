@@ -4,7 +4,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use crate::common::state_machine::{Command, StateMachine};
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{Disk, NodeId, SortedMap};
 
 /// A position in the sequence of chosen values, starting at 1.
@@ -206,10 +206,11 @@ pub enum PaxosEvent {
     Learnt { instance: Instance, value: Command },
 }
 
-impl PaxosEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] = &["founded", "promised", "proposed", "agreed", "chosen"];
+impl SystemEvent for PaxosEvent {
+    const NAMES: &[&str] = &["founded", "promised", "proposed", "agreed", "chosen"];
+}
 
+impl PaxosEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

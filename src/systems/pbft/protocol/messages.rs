@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use crate::common::kv;
 use crate::common::state_machine::{Command, StateMachine};
-use crate::model::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{Digest, Disk, MemoryUsage, NodeId, RC_HEADER_BYTES, SortedMap, hash_shared};
 
 /// A view number. Replica v mod n is the primary of view v.
@@ -347,11 +347,15 @@ pub enum PbftEvent {
     },
 }
 
-impl PbftEvent {
-    /// Every value that [`name`](Self::name) returns.
-    pub(crate) const NAMES: &[&str] =
-        &["prepared", "executed", "stable-checkpoint", "fetched", "changes-view", "enters-view"];
+impl SystemEvent for PbftEvent {
+    const NAMES: &[&str] = &["prepared", "executed", "stable-checkpoint", "fetched", "changes-view", "enters-view"];
 
+    fn is_milestone(&self) -> bool {
+        matches!(self, Self::Enters { .. })
+    }
+}
+
+impl PbftEvent {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {

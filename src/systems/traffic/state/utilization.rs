@@ -1,6 +1,8 @@
 //! The utilization of each group in an architecture, and its bottleneck.
 
-use crate::model::state::{Bar, Hue, Label, Panel, PanelPriority, Scope, Widget, format_percent, ratio};
+use crate::model::state::{
+    Bar, Hue, Label, Panel, PanelPriority, SATURATION_THRESHOLD, Scope, Widget, format_percent, ratio,
+};
 use crate::model::{Node, RecordKind};
 use crate::sim::{Micros, NodeId, SortedMap, Status, Time};
 use crate::systems::log::topic::Topic;
@@ -9,8 +11,6 @@ use crate::systems::traffic::database::Database;
 
 /// The interval over which utilization is measured.
 const WINDOW: Micros = Micros::secs(3);
-/// From this utilization on, a group limits throughput.
-pub const SATURATION_THRESHOLD: f32 = 0.85;
 
 /// The use of a group's cores (its threads or connections), as fractions of those that are up.
 struct GroupLoad {

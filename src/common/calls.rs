@@ -1,0 +1,99 @@
+//! Calls between groups: the settings in a link's `call` table, and which kinds can call which.
+
+use crate::model::{CallRole, KINDS, KindInfo, Message, Settings, find_kind};
+use crate::sim::Template;
+
+use super::balancing::{BalancingConfig, BalancingPolicy};
+use super::rpc::{CallPolicy, RpcConfig};
+
+/// The largest [replicated](CallRole::is_replicated) group, whose nodes form a full mesh.
+pub(crate) const MAX_REPLICAS: u32 = 16;
+
+crate::choice! {
+    /// The requests that need a dependency.
+    pub enum RequestFilter {
+        /// Every request makes the call.
+        All = "all",
+        /// Writes make the call, and so do reads that were not found in a cache.
+        Misses = "cache-misses",
+        /// Only reads make the call.
+        Reads = "reads",
+        /// Only writes make the call.
+        Writes = "writes",
+    }
+}
+
+crate::config! {
+    /// The settings of the calls to one dependency.
+    pub struct CallConfig {
+        /// The requests that make this call.
+        requests: RequestFilter = RequestFilter::All;
+        /// The fraction of those requests, from 0 to 1, that make this call.
+        share: f64 = 1.0, in 0.0, 1.0;
+        /// Whether the request succeeds even if this call fails (graceful degradation).
+        optional: bool = false;
+        /// The load balancing policy for choosing a replica. Calls to a cache default to consistent-hash.
+        choice: BalancingPolicy = BalancingPolicy::LeastConnections;
+        later:
+        /// The connections that each instance of the caller keeps open to each database node. A query waits for a free one
+        /// for at most `max_wait`. With 0, callers share the database's connections, as through a pooling proxy.
+        pool_size: u32 = 0, in 0, 10000;
+    }
+    with choosing: BalancingConfig;
+    with calling: RpcConfig;
+}
+
+impl CallConfig {
+    /// Returns the default settings of calls to a component kind.
+    pub fn for_callee(kind: &str) -> CallConfig {
+        let defaults = CallConfig::default();
+        match CallRole::of(kind) {
+            CallRole::Cache => CallConfig { choice: BalancingPolicy::ConsistentHash, ..defaults },
+            CallRole::Log => CallConfig { choice: BalancingPolicy::Remainder, ..defaults },
+            _ => defaults,
+        }
+    }
+
+    pub fn call_policy(&self) -> CallPolicy<'_> {
+        CallPolicy::new(self.choice, &self.choosing, &self.calling)
+    }
+}
+
+/// Returns the kind whose standard setting names also apply to a call: the service with the lowest ID.
+pub(crate) fn call_settings_kind() -> &'static KindInfo {
+    KINDS.iter().find(|kind| kind.call_role == CallRole::Service).expect("a service is registered")
+}
+
+/// Returns whether the document declares a call from one group to another.
+pub(crate) fn has_call(templates: &[Template<Message>], from: u32, to: u32) -> bool {
+    templates[from as usize].calls.iter().any(|(callee, _)| *callee == to)
+}
+
+/// Returns why one kind cannot call another, if it cannot.
+pub(crate) fn why_cannot_call(from: &KindInfo, to: &KindInfo) -> Option<&'static str> {
+    match (from.call_role, to.call_role) {
+        (CallRole::Queue | CallRole::Log, CallRole::Worker) => None,
+        (_, CallRole::Autoscaler) | (CallRole::Autoscaler, _) => {
+            Some("an autoscaler attaches to a service or a worker, and makes no calls")
+        }
+        (_, CallRole::Clients) => Some("clients only send requests"),
+        (CallRole::Queue, _) => Some("a queue delivers only to workers"),
+        (CallRole::Log, _) => Some("a log delivers only to workers"),
+        (_, CallRole::Worker) => Some("a worker takes its jobs from a queue, so put a queue in between"),
+        (CallRole::Database, _) => Some("a database only answers queries"),
+        _ if !from.call_role.can_call() => Some("the caller has its own protocol and sends no requests"),
+        _ if !to.call_role.serves_requests() => Some("the callee has its own protocol and serves no requests"),
+        _ => None,
+    }
+}
+
+/// Returns whether a component of this kind and with these settings needs a backend to serve requests.
+pub(crate) fn needs_backend(kind: &str, settings: &Settings) -> bool {
+    find_kind(kind).and_then(|kind| kind.backend_rule).is_some_and(|rule| rule(settings))
+}
+
+/// Returns whether one kind can scale another on utilization or queue depth.
+pub(crate) fn can_scale(controller: &str, target: &str) -> bool {
+    CallRole::of(controller) == CallRole::Autoscaler
+        && matches!(CallRole::of(target), CallRole::Service | CallRole::Worker)
+}

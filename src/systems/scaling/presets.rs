@@ -1,0 +1,28 @@
+//! The system's entries in the editor's palette.
+
+use crate::model::preset::Preset;
+
+pub(super) const PRESETS: &[(usize, Preset)] = &[(10, AUTOSCALER)];
+
+const AUTOSCALER: Preset = Preset {
+    kind: "autoscaler",
+    title: "Autoscaler",
+    name: "autoscaler",
+    keywords: "autoscaling scale scaling hpa kubernetes k8s keda horizontal pod",
+    fields: r#"{"config":{"metric":"utilization","most":10,"every":"5s","stabilization":"30s"}}"#,
+    settings: &[
+        ("config.metric", "Scale on"),
+        ("config.target", "Target requests in flight"),
+        ("config.target_utilization", "Target utilization"),
+        ("config.target_queue_depth", "Target queue depth per replica"),
+        ("config.least", "Min replicas"),
+        ("config.most", "Max replicas"),
+        ("config.every", "Decision interval"),
+        ("config.stabilization", "Wait before scaling in"),
+    ],
+    conditions: &[
+        ("config.target", "config.metric", &["", "in-flight"]),
+        ("config.target_utilization", "config.metric", &["utilization"]),
+        ("config.target_queue_depth", "config.metric", &["queue-depth"]),
+    ],
+};

@@ -1,0 +1,125 @@
+//! The system's entries in the editor's palette.
+
+use crate::model::preset::{COHERENCY, POLICY, Preset, QUEUE_SIZE, RETRIES, SERVICE_TIME, TIMEOUT};
+
+pub(super) const PRESETS: &[(usize, Preset)] = &[
+    (0, CLIENTS),
+    (1, LOAD_BALANCER),
+    (2, RATE_LIMITER),
+    (3, SERVICE),
+    (4, CACHE),
+    (5, SQL_DATABASE),
+    (9, EXTERNAL_API),
+];
+
+const CLIENTS: Preset = Preset {
+    kind: "generator",
+    title: "Clients",
+    name: "clients",
+    keywords: "users traffic load generator browser mobile producer steady ramp spike",
+    fields: r#"{"config":{"rate":100,"keys":1000,"about":"popular","write_fraction":0.1,"timeout":"2s"}}"#,
+    settings: &[
+        ("config.rate", "Requests per second"),
+        ("config.shape", "Traffic shape"),
+        ("config.peak_rate", "Peak requests per second"),
+        ("config.peak_start", "Spike or ramp start"),
+        ("config.peak_duration", "Spike or ramp duration"),
+        ("config.write_fraction", "Fraction of writes"),
+        TIMEOUT,
+    ],
+    conditions: &[
+        ("config.peak_start", "config.shape", &["ramp", "spike"]),
+        ("config.peak_duration", "config.shape", &["ramp", "spike"]),
+    ],
+};
+
+const LOAD_BALANCER: Preset = Preset {
+    kind: "dispatcher",
+    title: "Load balancer",
+    name: "balancer",
+    keywords: "lb nginx haproxy envoy elb alb reverse proxy api gateway ingress router outlier ejection panic threshold nearest geo",
+    fields: r#"{"config":{"choice":"least-connections","timeout":"2s"}}"#,
+    settings: &[
+        POLICY,
+        TIMEOUT,
+        RETRIES,
+        ("config.breaker", "Eject after failures"),
+        ("config.max_ejection_percent", "Max ejected"),
+        ("config.panic_threshold", "Panic threshold"),
+        ("config.window", "Connections per server"),
+    ],
+    conditions: &[],
+};
+
+const RATE_LIMITER: Preset = Preset {
+    kind: "rate-limiter",
+    title: "Rate limiter",
+    name: "limiter",
+    keywords: "throttle token bucket quota admission control api gateway",
+    fields: r#"{"config":{"limit":150,"burst":30,"choice":"least-connections","timeout":"2s"}}"#,
+    settings: &[("config.limit", "Requests per second"), ("config.burst", "Burst"), POLICY, TIMEOUT, RETRIES],
+    conditions: &[],
+};
+
+const SERVICE: Preset = Preset {
+    kind: "server",
+    title: "Service",
+    name: "api",
+    keywords: "api web app application server backend microservice thread pool",
+    fields: r#"{"count":2,"cores":16,"service":{"exponential":{"mean":"5ms"}},"inbox":100}"#,
+    settings: &[("cores", "Threads"), SERVICE_TIME, QUEUE_SIZE, ("config.call_order", "Call order"), COHERENCY],
+    conditions: &[],
+};
+
+const CACHE: Preset = Preset {
+    kind: "cache",
+    title: "Cache",
+    name: "cache",
+    keywords: "redis memcached valkey cdn varnish lru",
+    fields: r#"{"cores":4,"service":{"exponential":{"mean":"1ms"}},"config":{"ttl":"60s","size":200,"timeout":"1s"}}"#,
+    settings: &[
+        ("config.ttl", "Time to live"),
+        ("config.size", "Entries"),
+        ("config.protection", "Stampede protection"),
+        SERVICE_TIME,
+        ("cores", "Threads"),
+    ],
+    conditions: &[],
+};
+
+const SQL_DATABASE: Preset = Preset {
+    kind: "sql-database",
+    title: "SQL database",
+    name: "db",
+    keywords: "db postgres postgresql mysql mariadb rds aurora connection pool primary read replica failover storage \
+               hikaricp replication lag stale majority quorum split brain",
+    fields: r#"{"cores":10,"service":{"exponential":{"mean":"20ms"}},"inbox":200,"config":{"replication":"asynchronous"}}"#,
+    settings: &[
+        ("cores", "Concurrent queries"),
+        ("config.max_connections", "Connection limit"),
+        ("service", "Mean query time"),
+        QUEUE_SIZE,
+        COHERENCY,
+        ("config.replication", "Replication"),
+        ("config.replication_lag", "Replication lag"),
+        ("config.failover_time", "Failover time"),
+        ("config.majority", "Failover needs a majority"),
+    ],
+    conditions: &[],
+};
+
+const EXTERNAL_API: Preset = Preset {
+    kind: "external-api",
+    title: "External API",
+    name: "external",
+    keywords: "third party payment provider stripe saas vendor http s3 object store blob bucket",
+    fields: r#"{"cores":100,"service":{"exponential":{"mean":"80ms"}},"inbox":100}"#,
+    settings: &[
+        ("service", "Mean latency"),
+        ("config.fails", "Error rate"),
+        ("cores", "Concurrency limit"),
+        QUEUE_SIZE,
+        COHERENCY,
+    ],
+    conditions: &[],
+};
