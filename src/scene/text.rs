@@ -1,6 +1,6 @@
 //! Text measurement and truncation, without access to a font.
 
-use crate::model::{ComponentKind, World, find_kind};
+use crate::model::{World, find_kind};
 use crate::sim::NodeId;
 
 /// The advance widths of the characters from space to tilde, in thousandths of the font size. They are Helvetica's,

@@ -5,8 +5,7 @@ use crate::common::health;
 use crate::i18n::Phrase;
 use crate::model::{ComponentKind, Event, Family, FixedSetting, FormattedRole, Glyph, Message, Metric, TimerKind};
 use crate::sim::{
-    Appearance, Component, Context, MappedPort, Micros, NodeId, Port, PortMapping, RngStream, SortedMap, Time,
-    Unhashed, Work,
+    Appearance, Component, Context, MappedPort, Micros, NodeId, PortMapping, SortedMap, Time, Unhashed, Work,
 };
 
 use super::protocol::{Message as Packet, NetworkEvent, PacketPayload};
@@ -370,41 +369,42 @@ impl Component for Host {
 
     fn look(&self, config: &HostConfig) -> Appearance {
         let mut lines = Vec::new();
-        let role =
-            match config.role {
-                HostRole::Client => {
-                    let waiting_for = match &self.state {
-                        ClientState::Idle => "nothing".to_owned(),
-                        ClientState::Resolving { .. } => tr!("DNS answer for name {}", config.name),
-                        ClientState::Downloading { server: from, receiver, .. } => {
-                            tr!("segment {} from {from}", receiver.next())
-                        }
-                    };
-                    lines.extend([
-                        ("waiting for", waiting_for),
-                        ("segments delivered", self.segments_delivered.to_string()),
-                        ("downloads", self.downloads_completed.to_string()),
-                        ("abandoned", self.downloads_abandoned.to_string()),
-                    ]);
-                    let entries = self.dns_cache.iter().take(8);
-                    lines.extend(entries.map(|(name, (address, expires_at))| {
+        match config.role {
+            HostRole::Client => {
+                let waiting_for = match &self.state {
+                    ClientState::Idle => "nothing".to_owned(),
+                    ClientState::Resolving { .. } => tr!("DNS answer for name {}", config.name),
+                    ClientState::Downloading { server: from, receiver, .. } => {
+                        tr!("segment {} from {from}", receiver.next())
+                    }
+                };
+                lines.extend([
+                    ("waiting for", waiting_for),
+                    ("segments delivered", self.segments_delivered.to_string()),
+                    ("downloads", self.downloads_completed.to_string()),
+                    ("abandoned", self.downloads_abandoned.to_string()),
+                ]);
+                let entries = self.dns_cache.iter().take(8);
+                lines.extend(
+                    entries.map(|(name, (address, expires_at))| {
                         ("DNS cache", tr!("{name}: {address}, until {expires_at}"))
-                    }));
+                    }),
+                );
+            }
+            HostRole::Server => {
+                for ((to, _), flow) in self.sender.flows().take(8) {
+                    let (whole, tenth) = (flow.window() / 1_000, flow.window() % 1_000 / 100);
+                    let (next, timeout) = (flow.acknowledged(), flow.timeout());
+                    lines.push(("connection", tr!("{to}: acked {next}, cwnd {whole}.{tenth}, RTO {timeout}")));
                 }
-                HostRole::Server => {
-                    for ((to, _), flow) in self.sender.flows().take(8) {
-                        let (whole, tenth) = (flow.window() / 1_000, flow.window() % 1_000 / 100);
-                        let (next, timeout) = (flow.acknowledged(), flow.timeout());
-                        lines.push(("connection", tr!("{to}: acked {next}, cwnd {whole}.{tenth}, RTO {timeout}")));
-                    }
+            }
+            HostRole::Names => {
+                for (name, servers) in self.dns_records.iter().take(8) {
+                    let addresses: Vec<String> = servers.iter().map(|(server, _)| server.to_string()).collect();
+                    lines.push(("DNS record", tr!("{name}: {}", addresses.join(" "))));
                 }
-                HostRole::Names => {
-                    for (name, servers) in self.dns_records.iter().take(8) {
-                        let addresses: Vec<String> = servers.iter().map(|(server, _)| server.to_string()).collect();
-                        lines.push(("DNS record", tr!("{name}: {}", addresses.join(" "))));
-                    }
-                }
-            };
+            }
+        }
         Appearance { role: self.role(config).displayed().into(), star: false, ready: true, lines, log: Vec::new() }
     }
 

@@ -30,7 +30,6 @@ pub(super) const SYSTEM: System = System {
             KindInfo::of::<writer::Writer>().with_retry_timers(writer::RETRY_TIMERS).with_fixed(writer::FIXED_SETTINGS),
         ),
     ],
-
     view: state::VIEW,
     ..System::EMPTY
 };

@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 
 use crate::common::calls::has_call;
 use crate::model::ComponentKind;
-use crate::sim::{Component, Context, ItemId, MappedPort, Micros, NodeId, Port, PortMapping, RngStream, Time};
+use crate::sim::{Component, Context, ItemId, MappedPort, Micros, NodeId, Port, PortMapping, Time};
 use crate::systems::queue::protocol::Message as QueueMessage;
 use crate::systems::queue::{Consumer as Worker, WorkerTimer};
 

@@ -9,8 +9,8 @@ use crate::common::failure::FailureReason;
 use crate::common::request::Message as Request;
 use crate::model::{Advisor, ComponentKind, Event, Family, Glyph, Message, Metric, Node};
 use crate::sim::{
-    Appearance, Component, Context, Disk, Dist, ItemId, Machine, MappedPort, MemoryUsage, Micros, NodeId, Port,
-    PortMapping, RngStream, SortedMap, Time, Work,
+    Appearance, Component, Context, Disk, Dist, ItemId, Machine, MappedPort, MemoryUsage, Micros, NodeId, PortMapping,
+    SortedMap, Time, Work,
 };
 use crate::systems::traffic::advice::why_uncalled;
 

@@ -15,7 +15,6 @@ pub(super) const SYSTEM: System = System {
         71,
         KindInfo::of::<replica::MerkleReplica>().with_standard_names(names::MERKLE_REPLICA).with_proper_name(),
     )],
-
     view: state::VIEW,
     ..System::EMPTY
 };

@@ -7,7 +7,7 @@
 use std::rc::Rc;
 
 use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
-use crate::sim::{ItemId, MemoryUsage, NodeId, Payload, RecordId, SortedMap};
+use crate::sim::{ItemId, MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::handover::{PlayerEvent, label, player_item};
 

@@ -28,7 +28,6 @@ pub(super) const SYSTEM: System = System {
                 .with_formatted_role::<investigator::Investigator>(),
         ),
     ],
-
     view: state::VIEW,
     ..System::EMPTY
 };

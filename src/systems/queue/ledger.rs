@@ -67,6 +67,12 @@ pub struct Ledger {
     duplicates: u64,
 }
 
+impl Ledger {
+    fn effects(&self) -> u64 {
+        self.durable.counts.values().copied().map(u64::from).sum()
+    }
+}
+
 impl Component for Ledger {
     type Message = Message;
     type Config = LedgerConfig;
@@ -109,8 +115,8 @@ impl Component for Ledger {
     fn look(&self, config: &LedgerConfig) -> Appearance {
         let duplicates = self.durable.counts.iter().filter(|(_, count)| **count > 1).map(|(item, _)| label(*item));
         let duplicates: Vec<String> = duplicates.take(8).collect();
-        let effects: u64 = self.durable.counts.values().copied().map(u64::from).sum();
-        let mut lines = vec![("effects", effects.to_string()), ("duplicates ignored", self.duplicates.to_string())];
+        let mut lines =
+            vec![("effects", self.effects().to_string()), ("duplicates ignored", self.duplicates.to_string())];
         if !duplicates.is_empty() {
             lines.push(("took effect twice", duplicates.join(", ")));
         }
@@ -128,7 +134,7 @@ impl Component for Ledger {
 
 impl FormattedRole for Ledger {
     fn role(&self, _: &LedgerConfig) -> Phrase {
-        match self.durable.counts.values().copied().map(u64::from).sum::<u64>() {
+        match self.effects() {
             1 => phrase!("{} effect", 1),
             effects => phrase!("{} effects", effects),
         }

@@ -37,7 +37,6 @@ pub(super) const SYSTEM: System = System {
         ),
         (67, KindInfo::of::<shared_state::SharedState>().with_standard_names(&[("side", "scaling")])),
     ],
-
     view: state::VIEW,
     presets: presets::PRESETS,
     ..System::EMPTY

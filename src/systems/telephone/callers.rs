@@ -102,6 +102,10 @@ fn exponential(uniform: f64, mean: f64) -> Micros {
 }
 
 impl Callers {
+    fn active_calls(&self) -> usize {
+        self.outgoing.values().filter(|outgoing| outgoing.state == CallState::Connected).count()
+    }
+
     fn schedule_next_call(cx: &mut Context<Self>, mass_call: bool) {
         let uniform = cx.load_rng().unit();
         let rate = if mass_call { cx.config().mass } else { cx.config().rate };
@@ -291,7 +295,7 @@ impl Component for Callers {
     }
 
     fn look(&self, config: &CallersConfig) -> Appearance {
-        let active = self.outgoing.values().filter(|outgoing| outgoing.state == CallState::Connected).count();
+        let active = self.active_calls();
         let lines = [
             ("calls attempted", self.calls_placed),
             ("connected", self.connected),
@@ -320,7 +324,7 @@ impl Component for Callers {
 
 impl FormattedRole for Callers {
     fn role(&self, _: &CallersConfig) -> Phrase {
-        let active = self.outgoing.values().filter(|outgoing| outgoing.state == CallState::Connected).count();
+        let active = self.active_calls();
         phrase!("{active} active calls")
     }
 }

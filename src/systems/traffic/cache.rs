@@ -4,6 +4,7 @@
 //! it reports a miss, and its caller loads the key and stores it.
 
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::calls::has_call;
 use crate::common::failure::FailureReason;
 use crate::common::request::{self, Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
@@ -55,7 +56,7 @@ pub struct Cache {
 const WRITE_FLAG: u64 = 1 << 63;
 
 fn is_cache_aside(cx: &Context<Cache>) -> bool {
-    let is_called = |peer: &crate::sim::Peer| super::has_call(cx.templates(), peer.template, cx.template());
+    let is_called = |peer: &crate::sim::Peer| has_call(cx.templates(), peer.template, cx.template());
     super::backends(cx).next().is_none() && cx.peers().iter().any(is_called)
 }
 

@@ -20,8 +20,8 @@ use crate::common::request::{Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{
-    Appearance, CompactSort, Component, Context, Dist, Machine, MappedPort, Micros, NodeId, Port, PortAdapter,
-    PortMapping, QueueState, RngStream, SkipIfDefault, Time, Unhashed, Work,
+    Appearance, CompactSort, Component, Context, Dist, Machine, MappedPort, Micros, NodeId, PortAdapter, PortMapping,
+    QueueState, SkipIfDefault, Unhashed, Work,
 };
 use crate::systems::election::protocol::{self as election, ElectionConfig, Elector, HandlerEnv, Output};
 

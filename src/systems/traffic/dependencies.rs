@@ -10,17 +10,15 @@
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::balancing::BalancingConfig;
 use crate::common::calls::{CallConfig, RequestFilter};
 use crate::common::failure::{FailureReason, RequestResult};
 use crate::common::request::{Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Message, Settings};
 use crate::sim::{
-    CompactSort, Component, Config, Context, MappedPort, Micros, NodeId, Port, PortMapping, RngStream, SkipIfDefault,
-    SortedMap, Time,
+    CompactSort, Component, Config, Context, MappedPort, NodeId, PortMapping, RngStream, SkipIfDefault, SortedMap, Time,
 };
-use crate::systems::log::topic::Topic;
 use crate::systems::queue::Queue;
 
 use super::SqlMessage;

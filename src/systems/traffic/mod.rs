@@ -93,7 +93,6 @@ pub(super) const SYSTEM: System = System {
                 .with_icon(Icon::Globe),
         ),
     ],
-
     view: state::VIEW,
     presets: presets::PRESETS,
     ..System::EMPTY

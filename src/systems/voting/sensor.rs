@@ -192,7 +192,6 @@ impl Component for Sensor {
     }
 
     fn look(&self, config: &SensorConfig) -> Appearance {
-        let faulty = self.failed || config.fault != SensorFault::None;
         let display = |value: i64| if self.measures_pitch { degrees(value) } else { value.to_string() };
         let lines = vec![("measured", display(self.reading)), ("reported", display(self.reported))];
         Appearance { role: self.role(config).displayed().into(), ready: !self.failed, lines, ..Appearance::default() }
