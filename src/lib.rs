@@ -74,8 +74,8 @@ pub use api::{Error, Event, Node, Report, Scenario, Simulation};
 #[doc(inline)]
 pub use {
     link::{LinkError, LinkErrorKind},
-    model::{Verdict, Violation},
-    scenario::{Problem, SimAction},
+    model::{Verdict, Violation, ViolationKind},
+    scenario::{Problem, ProblemKind, SimAction},
     sim::{Dist, Micros, Status, Time, Value},
     trace::Summary,
 };

@@ -6,10 +6,11 @@ use crate::scenario::Problem;
 /// Why a scenario could not be loaded, or a run could not be changed.
 ///
 /// ```
-/// use faultline::{Error, Scenario};
+/// use faultline::{Error, ProblemKind, Scenario};
 ///
 /// let text = r#"{"name": "a", "title": "A", "groups": [{"name": "nodes", "kind": "rafft"}]}"#;
 /// let Err(Error::Invalid(problems)) = Scenario::parse(text) else { panic!("the kind is misspelled") };
+/// assert_eq!(problems[0].kind, ProblemKind::UnknownName);
 /// assert_eq!(problems[0].at, "groups[0].kind");
 /// ```
 #[derive(Clone, Debug, thiserror::Error)]

@@ -6,8 +6,10 @@
 use std::rc::Rc;
 
 use crate::model::names::Vocabulary;
-use crate::model::{Check, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
+
+const UNBALANCED_FLOW: ViolationKind = ViolationKind::new("unbalanced-flow");
 
 /// How many names one side of the equation may have. A document that exceeds it is rejected.
 pub const MAX_TERMS: usize = 16;
@@ -159,7 +161,15 @@ impl Check for ConservationCheck {
                 evidence.push(record);
             }
             let check = Rc::from(&*self.equation.name);
-            violations.push(Violation { check, at: world.now(), record, node, told: Rc::from(message), evidence });
+            violations.push(Violation {
+                check,
+                kind: UNBALANCED_FLOW,
+                at: world.now(),
+                record,
+                node,
+                told: Rc::from(message),
+                evidence,
+            });
         }
         self.violated = !holds;
     }

@@ -8,7 +8,9 @@ use std::rc::Rc;
 
 use crate::common::check_support::{StalledDisks, is_disruption, is_reliable, is_working};
 use crate::common::written_values::name_values;
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time};
 
 const NAME: &str = "converged";
@@ -19,6 +21,8 @@ pub const CONVERGENCE_DEADLINE: Micros = Micros::secs(5);
 const CHECK_INTERVAL: Micros = Micros::ms(500);
 /// The maximum number of tracked keys. With more keys, the verdict is inconclusive.
 pub const MAX_KEYS: usize = 4_096;
+
+const REPLICAS_DIVERGED: ViolationKind = ViolationKind::new("replicas-diverged");
 
 /// One replica's value.
 #[derive(Clone, Debug)]
@@ -114,6 +118,7 @@ fn find_divergence(state: &KeyState, key: u64, world: &World) -> Option<Violatio
     let record = evidence.iter().copied().max()?;
     Some(Violation {
         check: Rc::from(NAME),
+        kind: REPLICAS_DIVERGED,
         at: world.now(),
         record,
         node: *other,

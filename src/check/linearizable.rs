@@ -8,10 +8,13 @@
 use std::rc::Rc;
 
 use crate::common::written_values::{replace_numbers, value_name};
-use crate::model::{Check, Event, Inconclusive, OpPhase, OpValue, Record, RecordKind, Violation, World};
+use crate::model::{Check, Event, Inconclusive, OpPhase, OpValue, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{CompactSort, MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time, format_time};
 
 use super::linear::{EventType, History, HistoryEvent, Model, Value, Values, Verdict};
+
+pub(crate) const NOT_LINEARIZABLE: ViolationKind = ViolationKind::new("not-linearizable");
+const INVALID_HISTORY: ViolationKind = ViolationKind::new("invalid-history");
 
 /// The maximum number of operation events. Beyond it, the stored events are checked and a pass is inconclusive.
 pub const MAX_EVENTS: usize = 40_000;
@@ -265,6 +268,7 @@ impl LinearizabilityCheck {
         let summary = replace_numbers(&summarize(violation), |_, value, _| self.describe_value(value, world));
         Violation {
             check: Rc::from(&*self.config.name),
+            kind: NOT_LINEARIZABLE,
             at: event.map_or(self.due, |event| event.at),
             record: event.map_or(RecordId(0), |event| event.record),
             node: event.map_or(NodeId(0), |event| event.node),
@@ -383,6 +387,7 @@ impl Check for LinearizabilityCheck {
                     let check = Rc::from(&*self.config.name);
                     violations.push(Violation {
                         check,
+                        kind: INVALID_HISTORY,
                         at: world.now(),
                         record,
                         node,

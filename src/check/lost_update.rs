@@ -15,7 +15,7 @@ use crate::common::check_support::{StalledDisks, has_fault, is_disruption_or_los
 use crate::common::kv;
 use crate::model::{
     Check, CheckKind, Event, Inconclusive, LimitTracker, Message, OpPhase, OpValue, Record, RecordKind, Violation,
-    World,
+    ViolationKind, World,
 };
 use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time};
 
@@ -30,6 +30,9 @@ pub const MAX_PENDING: usize = 4_096;
 const MAX_COUNTERS: usize = 4_096;
 /// The time for which one write must be pending for its disk to count as stalled.
 const STALL_TIME: Micros = Micros::ms(500);
+
+const PHANTOM_INCREMENT: ViolationKind = ViolationKind::new("phantom-increment");
+const LOST_INCREMENT: ViolationKind = ViolationKind::new("lost-increment");
 
 /// Identifies a counter by its system and key. A system is a set of connected nodes, named by its lowest node ID.
 type CounterId = (NodeId, u64);
@@ -150,8 +153,12 @@ impl LostUpdateCheck {
             return None;
         }
         let client = world.name(record.node);
-        let (message, evidence) = if count > counter.invoked + self.unrequested {
-            (tr!("{client} read {count}, but only {} increments were requested", counter.invoked), vec![record.id])
+        let (kind, message, evidence) = if count > counter.invoked + self.unrequested {
+            (
+                PHANTOM_INCREMENT,
+                tr!("{client} read {count}, but only {} increments were requested", counter.invoked),
+                vec![record.id],
+            )
         } else {
             let cutoff = Time(started.0.saturating_sub(MAX_LAG.0));
             // A read that began later may have completed first, and settled increments that this one can miss.
@@ -168,7 +175,7 @@ impl LostUpdateCheck {
                 "{client} read {count}, but {} increments were acknowledged {MAX_LAG} earlier: {lost} lost",
                 counter.older_acked
             );
-            (message, vec![counter.last, record.id])
+            (LOST_INCREMENT, message, vec![counter.last, record.id])
         };
         if counter.overwrites > 0 {
             if counter.invoked > 0 {
@@ -178,7 +185,7 @@ impl LostUpdateCheck {
         }
         counter.stopped = true;
         let (check, message) = (Rc::from(NAME), Rc::from(tr!("counting: {message}")));
-        Some(Violation { check, at: record.at, record: record.id, node: record.node, told: message, evidence })
+        Some(Violation { check, kind, at: record.at, record: record.id, node: record.node, told: message, evidence })
     }
 }
 

@@ -3,13 +3,17 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{DropReason, MemoryUsage, Payload, RecordId};
 
 const NAME: &str = "messages";
 const PROPERTY: &str = "Every sent message is delivered once, lost once, or still in flight.";
 /// The maximum number of tracked in-flight messages. With more, checking stops and the verdict is inconclusive.
 pub const MAX_TRACKED: usize = 65_536;
+
+const PHANTOM_ARRIVAL: ViolationKind = ViolationKind::new("phantom-arrival");
+const PHANTOM_LOSS: ViolationKind = ViolationKind::new("phantom-loss");
+const UNACCOUNTED_MESSAGE: ViolationKind = ViolationKind::new("unaccounted-message");
 
 /// The message conservation check. A message is identified by its send record.
 #[derive(Clone, Debug, Default)]
@@ -36,9 +40,15 @@ impl MessageConservationCheck {
         })
     }
 
-    fn report_violation(record: &Record, message: String, evidence: Vec<RecordId>, violations: &mut Vec<Violation>) {
+    fn report_violation(
+        kind: ViolationKind,
+        record: &Record,
+        message: String,
+        evidence: Vec<RecordId>,
+        violations: &mut Vec<Violation>,
+    ) {
         let (at, record, node) = (record.at, record.id, record.node);
-        violations.push(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(message), evidence });
+        violations.push(Violation { check: Rc::from(NAME), kind, at, record, node, told: Rc::from(message), evidence });
     }
 }
 
@@ -63,7 +73,7 @@ impl Check for MessageConservationCheck {
                 } else if !self.stopped {
                     let (to, from, name) = (world.name(record.node), world.name(*from), message.name());
                     let message = tr!("{to} received {name} from {from}, but that message was not in flight to it");
-                    Self::report_violation(record, message, vec![record.cause, record.id], violations);
+                    Self::report_violation(PHANTOM_ARRIVAL, record, message, vec![record.cause, record.id], violations);
                 }
             }
             RecordKind::Lost { to, message, why: reason } => {
@@ -82,7 +92,7 @@ impl Check for MessageConservationCheck {
                 {
                     let (to, from, name) = (world.name(*to), world.name(record.node), message.name());
                     let message = tr!("{name} from {from} to {to} was lost, but it was not in flight");
-                    Self::report_violation(record, message, vec![record.cause, record.id], violations);
+                    Self::report_violation(PHANTOM_LOSS, record, message, vec![record.cause, record.id], violations);
                 }
             }
             _ => return,
@@ -103,6 +113,7 @@ impl Check for MessageConservationCheck {
         let evidence = self.in_flight.first().copied().into_iter().chain([record]).collect();
         violations.push(Violation {
             check: Rc::from(NAME),
+            kind: UNACCOUNTED_MESSAGE,
             at: world.now(),
             record,
             node,

@@ -10,12 +10,17 @@ use std::rc::Rc;
 use crate::common::written_values::value_name;
 use crate::model::writes::{CompletedRead, KeyHistory, TrackedWrite, WriteTracker};
 use crate::model::{
-    Check, CheckKind, Event, Inconclusive, LimitTracker, OpPhase, Record, RecordKind, Violation, World,
+    Check, CheckKind, Event, Inconclusive, LimitTracker, OpPhase, Record, RecordKind, Violation, ViolationKind, World,
 };
 use crate::sim::{CompactSort, MemoryUsage, RecordId, format_time};
 
 const NAME: &str = "regular";
 const PROPERTY: &str = "A read returns the last write that completed before it began, or a concurrent write, so no acknowledged write is lost.";
+
+const MISSING_VALUE: ViolationKind = ViolationKind::new("missing-value");
+const STALE_READ: ViolationKind = ViolationKind::new("stale-read");
+const UNWRITTEN_VALUE: ViolationKind = ViolationKind::new("unwritten-value");
+const FAILED_WRITE_READ: ViolationKind = ViolationKind::new("failed-write-read");
 
 #[derive(Clone, Debug, Default)]
 pub struct RegularityCheck {
@@ -33,7 +38,7 @@ impl RegularityCheck {
         start: RecordId,
         read: Option<u64>,
         name: &dyn Fn(u64) -> String,
-    ) -> Option<(String, Vec<RecordId>)> {
+    ) -> Option<(ViolationKind, String, Vec<RecordId>)> {
         let Some(value) = read else {
             let completed = |write: &TrackedWrite| write.over.filter(|(completed, _)| *completed < start);
             let (value, invoked, (completed, at)) = history
@@ -41,6 +46,7 @@ impl RegularityCheck {
                 .iter()
                 .find_map(|(value, write)| Some((name(*value), write.called, completed(write)?)))?;
             return Some((
+                MISSING_VALUE,
                 tr!(
                     "returned no value, but {value} was acknowledged at {at} s, before the read began",
                     at = format_time(at)
@@ -51,10 +57,12 @@ impl RegularityCheck {
         let (write, value) = (history.writes.get(&value), name(value));
         match write {
             None if history.forgotten.is_some() => {
-                Some((tr!("returned {value}, which was overwritten long before"), Vec::new()))
+                Some((STALE_READ, tr!("returned {value}, which was overwritten long before"), Vec::new()))
             }
-            None => Some((tr!("returned {value}, which was never written to that key"), Vec::new())),
-            Some(write) if write.failed => Some((tr!("returned {value}, whose write failed"), vec![write.called])),
+            None => Some((UNWRITTEN_VALUE, tr!("returned {value}, which was never written to that key"), Vec::new())),
+            Some(write) if write.failed => {
+                Some((FAILED_WRITE_READ, tr!("returned {value}, whose write failed"), vec![write.called]))
+            }
             Some(write) => {
                 let (newer, other) = history.successors(*write, start).next()?;
                 let newer = name(newer);
@@ -64,7 +72,7 @@ impl RegularityCheck {
                 );
                 let evidence =
                     [write, &other].map(|write| [Some(write.called), write.over.map(|(completed, _)| completed)]);
-                Some((message, evidence.into_iter().flatten().flatten().collect()))
+                Some((STALE_READ, message, evidence.into_iter().flatten().flatten().collect()))
             }
         }
     }
@@ -95,13 +103,15 @@ impl Check for RegularityCheck {
                 .mark_inconclusive(record.at, "a read returned a value that an increment may have produced");
         }
         let name = |value: u64| value_name(value, world).unwrap_or_else(|| value.to_string());
-        let Some((message, mut evidence)) = RegularityCheck::check_read(history, start, value, &name) else { return };
+        let Some((kind, message, mut evidence)) = RegularityCheck::check_read(history, start, value, &name) else {
+            return;
+        };
         history.silent = true;
         evidence.extend([start, record.id]);
         evidence.compact_sort();
         let message = tr!("regularity: a read of key {key} by {} {message}", world.name(record.node));
         let (at, node, record) = (record.at, record.node, record.id);
-        violations.push(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(message), evidence });
+        violations.push(Violation { check: Rc::from(NAME), kind, at, record, node, told: Rc::from(message), evidence });
     }
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0

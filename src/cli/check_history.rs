@@ -5,12 +5,13 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value as Json, json};
 
+use crate::check::NOT_LINEARIZABLE;
 use crate::check::linear::{Verdict, Violation};
 use crate::scenario::input::Format;
-use crate::scenario::{CheckOutcome, History, Problem, Syntax};
+use crate::scenario::{CheckOutcome, History, Problem, ProblemKind, Syntax};
 use crate::sim::Micros;
 
-use super::output::{CliError, Output, print_errors};
+use super::output::{CliError, Output, print_errors, problems_as_json};
 use super::{Exit, HistoryArgs, input};
 
 /// The number of undecided keys that are named.
@@ -67,7 +68,11 @@ fn read_history(file: &str) -> Result<History, Problem> {
         Some(Format::ShiViz) => "a ShiViz log, which has no operations to check",
         None => "an unknown format",
     };
-    Err(Problem::new("", format!("expected a history (EDN, JSON, history.txt or jepsen.log), found {description}")))
+    Err(Problem::of(
+        ProblemKind::WrongFormat,
+        "",
+        format!("expected a history (EDN, JSON, history.txt or jepsen.log), found {description}"),
+    ))
 }
 
 fn print_result(checked: &CheckOutcome, history: &History, in_time: bool, out: &mut Output) -> Result<(), CliError> {
@@ -137,6 +142,7 @@ fn as_json(checked: &CheckOutcome, history: &History) -> Json {
         "violation": violation,
         "undecided": undecided,
         "disorder": history.ordering_warning(),
+        "problems": problems_as_json(&history.warnings),
         "warnings": history.warnings.iter().map(ToString::to_string).collect::<Vec<_>>(),
     })
 }
@@ -150,6 +156,7 @@ fn violation_as_json(violation: &Violation) -> Json {
         |operation| json!({ "process": &*operation.process, "what": operation.what, "called": operation.called, "returned": operation.returned }),
     );
     json!({
+        "kind": NOT_LINEARIZABLE.name(),
         "told": violation.told,
         "key": parse_or_string(violation.key.as_ref()),
         "initial": parse_or_string(violation.initial.as_ref()),

@@ -83,6 +83,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
                 "run": failure.run,
                 "seed": failure.moment.seed.to_string(),
                 "property": failure.broken.check,
+                "kind": failure.broken.kind.name(),
                 "at": to_json(&failure.broken.at),
                 "message": failure.broken.told,
                 "faults": faults.collect::<Vec<_>>(),

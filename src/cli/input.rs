@@ -12,7 +12,7 @@ use crate::scenario::input::{Format, Input, decode};
 use crate::scenario::schema::Schema;
 use crate::scenario::spelling::respell_keys;
 use crate::scenario::{
-    Document, FaultPlan, Problem, RecordingOptions, Tree, builtin, builtins, schema, search_builtins,
+    Document, FaultPlan, Problem, ProblemKind, RecordingOptions, Tree, builtin, builtins, schema, search_builtins,
 };
 use crate::sim::{Micros, SortedMap, Time, Value, nearest_hint};
 use crate::timeline::{Cursor, Moment};
@@ -247,6 +247,17 @@ const MAX_FILE_SIZE: u64 = 1 << 30;
 
 /// Reads a scenario, a flowchart or a recording from a file. The warnings say how the scenario differs from the file.
 pub fn read_document(path: &str, options: &RecordingOptions) -> Result<(Document, Vec<Problem>), CliError> {
+    parse_file(path, options).map_err(|problems| file_error(path, &problems))
+}
+
+/// Lists the errors of a file, one per line.
+pub fn file_error(path: &str, problems: &[Problem]) -> CliError {
+    let total = (problems.len() > 1).then(|| format!("{path}: {} errors", problems.len()));
+    CliError::Messages(problems.iter().map(|problem| format!("{path}: {problem}")).chain(total).collect())
+}
+
+/// Like [`read_document`], with typed errors.
+pub fn parse_file(path: &str, options: &RecordingOptions) -> Result<(Document, Vec<Problem>), Vec<Problem>> {
     let format_hint = match &*extension(path) {
         "json" => Some(Format::Json),
         "toml" => Some(Format::Toml),
@@ -260,13 +271,7 @@ pub fn read_document(path: &str, options: &RecordingOptions) -> Result<(Document
             Input::Recording(recording) => (recording.document, recording.warnings),
         }),
     };
-    match read(path).map_err(|problem| vec![problem]).and_then(parse) {
-        Ok(read) => Ok(read),
-        Err(problems) => {
-            let total = (problems.len() > 1).then(|| format!("{path}: {} errors", problems.len()));
-            Err(CliError::Messages(problems.iter().map(|problem| format!("{path}: {problem}")).chain(total).collect()))
-        }
-    }
+    read(path).map_err(|problem| vec![problem]).and_then(parse)
 }
 
 /// Reads and decodes a text file, or standard input for `-`.
@@ -274,21 +279,28 @@ pub fn read(path: impl AsRef<Path>) -> Result<String, Problem> {
     /// The bytes that are read first, to recognize a binary file or an endless device.
     const SNIFF_LEN: u64 = 1 << 16;
     let path = path.as_ref();
-    let unreadable = |error: std::io::Error| Problem::new("", format!("cannot be read: {error}"));
+    let unreadable =
+        |error: std::io::Error| Problem::of(ProblemKind::Unreadable, "", format!("cannot be read: {error}"));
     let mut source: Box<dyn Read> = match path {
         _ if path == Path::new("-") => Box::new(std::io::stdin().lock()),
-        _ if path.is_dir() => return Err(Problem::new("", "it is a folder, not a file")),
-        _ if !path.exists() => return Err(Problem::new("", "the file does not exist")),
+        _ if path.is_dir() => return Err(Problem::of(ProblemKind::Unreadable, "", "it is a folder, not a file")),
+        _ if !path.exists() => return Err(Problem::of(ProblemKind::Unreadable, "", "the file does not exist")),
         _ => Box::new(File::open(path).map_err(unreadable)?),
     };
     let mut bytes = Vec::new();
     source.by_ref().take(SNIFF_LEN).read_to_end(&mut bytes).map_err(unreadable)?;
     if bytes.windows(4).any(|window| window == [0; 4]) {
-        return Err(decode(bytes).err().unwrap_or_else(|| Problem::new("", "this is not a text file")));
+        return Err(decode(bytes)
+            .err()
+            .unwrap_or_else(|| Problem::of(ProblemKind::NotText, "", "this is not a text file")));
     }
     source.take(MAX_FILE_SIZE).read_to_end(&mut bytes).map_err(unreadable)?;
     if bytes.len() as u64 > MAX_FILE_SIZE {
-        return Err(Problem::new("", format!("the file exceeds the limit of {MAX_FILE_SIZE} bytes")));
+        return Err(Problem::of(
+            ProblemKind::LimitExceeded,
+            "",
+            format!("the file exceeds the limit of {MAX_FILE_SIZE} bytes"),
+        ));
     }
     decode(bytes)
 }

@@ -110,6 +110,13 @@ fn replace_hidden(text: &str, replacement: impl Fn(char) -> String) -> Cow<'_, s
     text.char_indices().map(|(index, c)| if is_unsafe((index, c)) { replacement(c) } else { c.to_string() }).collect()
 }
 
+/// Converts errors or warnings to a JSON list.
+pub fn problems_as_json(problems: &[Problem]) -> serde_json::Value {
+    let as_json =
+        |Problem { kind, at, told }: &Problem| serde_json::json!({ "kind": kind.name(), "at": at, "message": told });
+    problems.iter().map(as_json).collect()
+}
+
 /// Prints errors or warnings on stderr. Write errors are ignored, since the exit status still reports a failure.
 pub fn print_errors<'a>(lines: impl IntoIterator<Item = &'a String>) {
     let mut stderr = io::stderr().lock();

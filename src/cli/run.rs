@@ -14,7 +14,9 @@ use crate::trace::{Stat, Summary};
 
 use super::exact_stats::ExactStats;
 use super::input::{self, ResolvedInput};
-use super::output::{CliError, Output, format_number, format_quantity, format_table, progress_bar, to_json};
+use super::output::{
+    CliError, Output, format_number, format_quantity, format_table, problems_as_json, progress_bar, to_json,
+};
 use super::play::{MessageCounts, Observer, play};
 use super::{Exit, ScenarioArgs};
 
@@ -265,6 +267,7 @@ pub fn as_json(input: &ResolvedInput, run: &Run, counts: &MessageCounts) -> Json
             json!({
                 "at": to_json(&first.at),
                 "node": world.released_name(first.node),
+                "kind": first.kind.name(),
                 "told": first.told,
                 "record": first.record.0,
                 "evidence": first.evidence.iter().map(|record| record.0).collect::<Vec<_>>(),
@@ -317,6 +320,7 @@ pub fn as_json(input: &ResolvedInput, run: &Run, counts: &MessageCounts) -> Json
         "measures": metrics.collect::<Vec<_>>(),
         "checks": checks.collect::<Vec<_>>(),
         "skipped": skipped.collect::<Vec<_>>(),
+        "problems": problems_as_json(&input.warnings),
         "warnings": input.warnings.iter().map(ToString::to_string).collect::<Vec<_>>(),
     })
 }

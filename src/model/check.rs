@@ -6,11 +6,29 @@ use crate::sim::{MemoryUsage, NodeId, RecordId, Time};
 
 use super::{Inconclusive, Record, RecordKind, World};
 
+/// The cause of a [`Violation`]. Each check declares a constant for every cause that it can detect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct ViolationKind(&'static str);
+
+impl ViolationKind {
+    /// Declares a cause. The name is in kebab-case, and never changes, because JSON output contains it.
+    pub const fn new(name: &'static str) -> ViolationKind {
+        ViolationKind(name)
+    }
+
+    /// Returns the stable name, such as `split-brain`.
+    pub const fn name(self) -> &'static str {
+        self.0
+    }
+}
+
 /// A violation of a property.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Violation {
     /// The check's name in documents.
     pub check: Rc<str>,
+    /// The cause. Match on this rather than on the explanation, whose wording and language can change.
+    pub kind: ViolationKind,
     pub at: Time,
     /// The record that violated the property.
     pub record: RecordId,

@@ -25,7 +25,7 @@ mod wire;
 
 pub(crate) use advice::{Advisor, Site};
 pub(crate) use call_role::CallRole;
-pub use check::{Check, CheckKind, Violation};
+pub use check::{Check, CheckKind, Violation, ViolationKind};
 pub(crate) use event::SystemEvent;
 pub use event::{Event, OpPhase, OpValue, writes};
 pub(crate) use icon::Icon;

@@ -116,7 +116,11 @@ impl KindInfo {
 
     /// Finds a setting by either of its names.
     pub fn field(&self, name: &str) -> Option<&'static Field> {
-        let fields = || self.fields().iter();
+        self.field_among(self.fields(), name)
+    }
+
+    fn field_among(&self, fields: &'static [Field], name: &str) -> Option<&'static Field> {
+        let fields = || fields.iter();
         fields()
             .find(|field| field.name == name)
             .or_else(|| fields().find(|field| self.setting_name(field.name) == name))
@@ -134,14 +138,24 @@ impl KindInfo {
     /// # Errors
     /// Says what is accepted, in standard names.
     pub fn check_setting(&self, name: &str, value: &Value) -> Result<&'static Field, String> {
+        self.check_setting_among(self.fields(), name, value)
+    }
+
+    /// Like [`KindInfo::check_setting`], for other fields that use this component's names, such as those of a call.
+    pub(crate) fn check_setting_among(
+        &self,
+        fields: &'static [Field],
+        name: &str,
+        value: &Value,
+    ) -> Result<&'static Field, String> {
         let list = |input: &str, names: Vec<&str>| {
             (
                 crate::sim::nearest_hint(input, names.iter().copied()),
                 if names.is_empty() { "none".to_owned() } else { names.join(", ") },
             )
         };
-        let Some(field) = self.field(name) else {
-            let (hint, names) = list(name, self.fields().iter().map(|field| self.setting_name(field.name)).collect());
+        let Some(field) = self.field_among(fields, name) else {
+            let (hint, names) = list(name, fields.iter().map(|field| self.setting_name(field.name)).collect());
             let name: String = name.chars().take(60).collect();
             return Err(tr!("there is no setting \"{name}\"{hint}; it has {names}"));
         };

@@ -8,7 +8,7 @@ use crate::sim::{Clock, Command, CommandError, LinkProfile, NodeChange, NodeId, 
 
 use super::fixed_settings::check_changes;
 use super::limits::{MAX_INITIAL_LINKS, MAX_LIST_LEN, name_error};
-use super::{Document, Problem, SimAction};
+use super::{Document, Problem, ProblemKind, SimAction};
 
 impl SimAction {
     /// Checks that the action is possible now and would change something. Menus disable it otherwise.
@@ -78,7 +78,11 @@ impl SimAction {
             Ok(endpoints(between)?.into_iter().map(|(a, b)| command(a, b)).collect())
         };
         if document.is_recording() {
-            return Err(Problem::new("", "this is a recording, which can be replayed but not changed"));
+            return Err(Problem::of(
+                ProblemKind::ReadOnly,
+                "",
+                "this is a recording, which can be replayed but not changed",
+            ));
         }
         match self {
             SimAction::Add { what, name } => {
@@ -86,7 +90,7 @@ impl SimAction {
                 let names = world.templates().iter().map(|template| &*template.name);
                 let template = template.ok_or_else(|| Problem::unknown("add.what", "group or kind", what, names))?;
                 if let Some(message) = name.as_deref().and_then(name_error) {
-                    return Err(Problem::new("add.name", message));
+                    return Err(Problem::of(ProblemKind::InvalidName, "add.name", message));
                 }
                 let name = name.as_ref().map(|name| Rc::from(&**name));
                 Ok(vec![Command::Add { template: template as u32, name }])
@@ -98,7 +102,8 @@ impl SimAction {
             SimAction::Resume { node } => for_each_node(node, &|node| Command::Resume { node }),
             SimAction::Slow { node, factor } => {
                 if !(0.001..=1000.0).contains(factor) {
-                    return Err(Problem::new(
+                    return Err(Problem::of(
+                        ProblemKind::OutOfRange,
                         "slow.factor",
                         tr!("expected a number from 0.001 to 1000, found {}", PlainNumber(*factor)),
                     ));
@@ -110,7 +115,8 @@ impl SimAction {
             | SimAction::Disk { node, .. }
             | SimAction::Lie { node, .. }
             | SimAction::Cores { node, .. } => {
-                self.check_node_changes(None).map_err(|message| Problem::new(self.word(), message))?;
+                self.check_node_changes(None)
+                    .map_err(|message| Problem::of(ProblemKind::InvalidValue, self.word(), message))?;
                 let mut commands = Vec::new();
                 for node in resolve_name(world, node)? {
                     let clock = world.node(node).map(|node| (node.clock, world.now()));
@@ -122,7 +128,7 @@ impl SimAction {
             SimAction::Partition { sides } => {
                 let released =
                     |side: &Vec<String>| side.iter().map(|name| world.to_released(name).to_owned()).collect();
-                check_sides(sides).map_err(|message| Problem::new("partition.sides", message))?;
+                check_sides(sides).map_err(|problem| problem.within("partition.sides"))?;
                 partition_commands(world, &sides.iter().map(released).collect::<Vec<_>>())
             }
             SimAction::Isolate { node } => {
@@ -143,7 +149,7 @@ impl SimAction {
             SimAction::Wire { between } => {
                 let (sources, targets) = (resolve_name(world, &between.0)?, resolve_name(world, &between.1)?);
                 check_pairs(sources.len() as u64, targets.len() as u64)
-                    .map_err(|message| Problem::new("wire.between", message))?;
+                    .map_err(|message| Problem::of(ProblemKind::LimitExceeded, "wire.between", message))?;
                 let profile_of = |a: NodeId, b: NodeId| Some(profile_between(world, a, b).unwrap_or_default());
                 let pairs = sources
                     .iter()
@@ -166,7 +172,9 @@ impl SimAction {
             }
             SimAction::Link { between, one_way, .. } => {
                 let default_profile = LinkProfile::default();
-                self.apply_to_profile(&default_profile).check().map_err(|message| Problem::new("link", message))?;
+                self.apply_to_profile(&default_profile)
+                    .check()
+                    .map_err(|message| Problem::of(ProblemKind::InvalidValue, "link", message))?;
                 // The two directions may have different profiles. Each keeps its own values for the unchanged fields.
                 let directions = |(a, b)| [(a, b), (b, a)].into_iter().take(if *one_way { 1 } else { 2 });
                 let relink = |(a, b)| {
@@ -183,7 +191,8 @@ impl SimAction {
             SimAction::Set { node, field, value } => {
                 let kind_of = |node| world.node(node).and_then(|node| crate::model::find_kind(node.kind));
                 if let Some(kind) = resolve_name(world, node)?.first().copied().and_then(kind_of) {
-                    kind.check_setting(field, value).map_err(|message| Problem::new("set", message))?;
+                    kind.check_setting(field, value)
+                        .map_err(|message| Problem::of(ProblemKind::of_setting(kind, field), "set", message))?;
                 }
                 let commands: Vec<Command> = for_each_node(node, &|node| {
                     let released = kind_of(node).map(|kind| kind.spell_setting(field, value, Spelling::Released));
@@ -258,7 +267,7 @@ fn partition_commands(world: &World, sides: &[Vec<String>]) -> Result<Vec<Comman
                 side_of.resize(side_of.len().max(index + 1), None);
                 if side_of[index].is_some_and(|other_side| other_side != side) {
                     let message = tr!("{} is on two sides of the partition", world.name(node));
-                    return Err(Problem::new("partition.sides", message));
+                    return Err(Problem::of(ProblemKind::Conflict, "partition.sides", message));
                 }
                 side_of[index] = Some(side);
             }
@@ -318,13 +327,17 @@ pub(super) fn boundary_links(world: &World, name: &str) -> Result<impl Iterator<
 ///
 /// # Errors
 /// Fails if there are no sides, a side is empty, or there are too many names.
-pub(super) fn check_sides(sides: &[Vec<String>]) -> Result<(), String> {
+pub(super) fn check_sides(sides: &[Vec<String>]) -> Result<(), Problem> {
     let names: usize = sides.iter().map(Vec::len).sum();
     if sides.is_empty() || sides.iter().any(Vec::is_empty) {
-        return Err("expected at least one side, each with at least one name".to_owned());
+        return Err(Problem::of(ProblemKind::Empty, "", "expected at least one side, each with at least one name"));
     }
     if names > MAX_LIST_LEN {
-        return Err(tr!("there are {names} names; {MAX_LIST_LEN} is the limit"));
+        return Err(Problem::of(
+            ProblemKind::LimitExceeded,
+            "",
+            tr!("there are {names} names; {MAX_LIST_LEN} is the limit"),
+        ));
     }
     Ok(())
 }

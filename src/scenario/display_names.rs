@@ -3,7 +3,7 @@
 use crate::sim::{DisplayName, DisplayNames, SettingTitle};
 
 use super::schema::Reader;
-use super::{Document, Group};
+use super::{Document, Group, ProblemKind};
 
 impl Document {
     pub(super) fn display_names(&self) -> DisplayNames {
@@ -61,9 +61,17 @@ impl Document {
             other.name == *name || other.node_prefix() == name || other.display_name.as_ref() == Some(name)
         };
         if same_prefix.iter().any(|other| other.display_name != group.display_name) {
-            reader.report_in("display_name", "groups with the same prefix must have the same display name");
+            reader.report_in(
+                ProblemKind::Conflict,
+                "display_name",
+                "groups with the same prefix must have the same display name",
+            );
         } else if others.iter().any(has_name) || self.zone_names().any(|zone| zone == name) {
-            reader.report_in("display_name", &tr!("another group or a zone already uses the name \"{name}\""));
+            reader.report_in(
+                ProblemKind::Duplicate,
+                "display_name",
+                &tr!("another group or a zone already uses the name \"{name}\""),
+            );
         }
     }
 }

@@ -4,7 +4,7 @@ use crate::model::{KindInfo, World, find_kind};
 use crate::sim::Command;
 
 use super::action::selector_scope;
-use super::{Document, Problem, SimAction};
+use super::{Document, Problem, ProblemKind, SimAction};
 
 /// Explains why a setting cannot be changed during a run, if that is so.
 fn refusal(kind: &KindInfo, setting: &str) -> Option<String> {
@@ -22,7 +22,7 @@ pub(super) fn check_changes(commands: &[Command], world: &World) -> Result<(), P
         let node = world.node(*node).filter(|node| node.has_booted())?;
         refusal(find_kind(node.kind)?, field).filter(|_| node.get(field).as_ref() != Some(value))
     });
-    refused.map_or(Ok(()), |message| Err(Problem::new("", message)))
+    refused.map_or(Ok(()), |message| Err(Problem::of(ProblemKind::FixedSetting, "", message)))
 }
 
 impl Document {
@@ -31,7 +31,9 @@ impl Document {
         let mut warnings = Vec::new();
         for (index, load) in self.load.iter().enumerate() {
             let refusal = self.refusal_for(&load.group, &load.field);
-            warnings.extend(refusal.map(|message| Problem::new(format!("load[{index}].field"), message)));
+            warnings.extend(
+                refusal.map(|message| Problem::of(ProblemKind::FixedSetting, format!("load[{index}].field"), message)),
+            );
         }
         for (trigger_index, trigger) in self.cues.iter().enumerate() {
             // A node that the event has just added can still be configured.
@@ -40,7 +42,7 @@ impl Document {
                 let setting = self.setting_changed_by(action);
                 let refusal = setting.and_then(|(target, setting)| self.refusal_for(target, setting));
                 let path = || format!("cues[{trigger_index}].then[{index}]");
-                warnings.extend(refusal.map(|message| Problem::new(path(), message)));
+                warnings.extend(refusal.map(|message| Problem::of(ProblemKind::FixedSetting, path(), message)));
             }
         }
         warnings
@@ -89,7 +91,8 @@ mod tests {
         );
         let warnings = document.expect("the document opens").fixed_setting_warnings();
         let reason = "\"initial_balance\" cannot be changed during a run, because it sets only the initial state";
-        let expected = ["load[0].field", "cues[2].then[0]", "cues[3].then[0]"].map(|path| Problem::new(path, reason));
+        let expected = ["load[0].field", "cues[2].then[0]", "cues[3].then[0]"]
+            .map(|path| Problem::of(ProblemKind::FixedSetting, path, reason));
         assert_eq!(warnings, expected);
     }
 

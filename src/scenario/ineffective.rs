@@ -5,7 +5,7 @@ use crate::model::names::Spelling;
 use crate::model::{KindInfo, Message, Settings, Site, World, find_kind};
 use crate::sim::{Command, Config, Template, Value};
 
-use super::{Document, Group, Problem, SimAction};
+use super::{Document, Group, Problem, ProblemKind, SimAction};
 
 /// A change of one group's setting during the run.
 struct Change {
@@ -45,7 +45,9 @@ impl Document {
             }
         }
         for Change { path, group, setting } in scheduled.iter().chain(&adjustable) {
-            warnings.extend(why_ignored(site(*group), setting).map(|message| Problem::new(path, message)));
+            warnings.extend(
+                why_ignored(site(*group), setting).map(|message| Problem::of(ProblemKind::NoEffect, path, message)),
+            );
         }
         warnings
     }
@@ -114,7 +116,11 @@ fn group_warnings(group: &Group, kind: &KindInfo, site: Site) -> Vec<Problem> {
     let path = format!("groups[{}]", site.group);
     // Whatever else is wrong with an idle group does not matter yet.
     if let Some(reason) = (kind.advisor.why_idle)(site) {
-        return vec![Problem::new(path, tr!("\"{}\" cannot do its job, because {reason}", group.name))];
+        return vec![Problem::of(
+            ProblemKind::IdleComponent,
+            path,
+            tr!("\"{}\" cannot do its job, because {reason}", group.name),
+        )];
     }
     let (machine, default) = (&site.template().machine, (kind.machine)());
     let machine_fields = [
@@ -125,12 +131,20 @@ fn group_warnings(group: &Group, kind: &KindInfo, site: Site) -> Vec<Problem> {
         ("disk", "disk_latency", machine.disk != default.disk),
     ];
     let unused = machine_fields.into_iter().filter(|(.., is_given)| *is_given).filter_map(|(field, name, _)| {
-        Some(Problem::new(format!("{path}.{field}"), no_effect(name, (kind.advisor.why_unused)(field)?)))
+        Some(Problem::of(
+            ProblemKind::NoEffect,
+            format!("{path}.{field}"),
+            no_effect(name, (kind.advisor.why_unused)(field)?),
+        ))
     });
     let given = group.config.keys().filter_map(|name| kind.field(name));
     let ignored =
         given.filter(|field| initial_value(group, field.name) != Some((field.default)())).filter_map(|field| {
-            Some(Problem::new(format!("{path}.config.{}", field.name), why_ignored(site, field.name)?))
+            Some(Problem::of(
+                ProblemKind::NoEffect,
+                format!("{path}.config.{}", field.name),
+                why_ignored(site, field.name)?,
+            ))
         });
     unused.chain(ignored).collect()
 }
@@ -154,7 +168,11 @@ fn call_warnings(path: &str, caller: Site, callee: Site) -> Vec<Problem> {
     let given = settings.iter().filter(|(name, value)| defaults.get(name).as_ref() != Some(value));
     let warning = |(name, _): (&String, &Value)| {
         let reason = (kind.advisor.why_call_ignores)(call, callee, name)?;
-        Some(Problem::new(format!("{path}.{name}"), no_effect(call_settings_kind().setting_name(name), reason)))
+        Some(Problem::of(
+            ProblemKind::NoEffect,
+            format!("{path}.{name}"),
+            no_effect(call_settings_kind().setting_name(name), reason),
+        ))
     };
     given.filter_map(warning).collect()
 }

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use super::recording::{self, Recording, RecordingOptions, Syntax};
-use super::{Document, Problem};
+use super::{Document, Problem, ProblemKind};
 
 /// The characters of Windows-1252 from 0x80 to 0x9F. Its other bytes are the Unicode code points of the same number.
 const WINDOWS_1252: &str = "€\u{fffd}‚ƒ„…†‡ˆ‰Š‹Œ\u{fffd}Ž\u{fffd}\u{fffd}‘’“”•–—˜™š›œ\u{fffd}žŸ";
@@ -42,7 +42,7 @@ pub(crate) enum Input {
 /// Decodes UTF-8, UTF-16 or Windows-1252, drops a byte order mark, and turns every line ending into `\n`.
 pub(crate) fn decode(bytes: Vec<u8>) -> Result<String, Problem> {
     if let Some((_, description)) = SIGNATURES.iter().find(|(signature, _)| bytes.starts_with(signature)) {
-        return Err(Problem::new("", tr!("this is not a text file but {description}")));
+        return Err(Problem::of(ProblemKind::NotText, "", tr!("this is not a text file but {description}")));
     }
     let text = match bytes[..] {
         // Without a byte order mark, UTF-16 shows in the zero bytes of its first two ASCII characters.
@@ -59,14 +59,20 @@ pub(crate) fn decode(bytes: Vec<u8>) -> Result<String, Problem> {
 fn decode_utf16(bytes: &[u8], convert: fn([u8; 2]) -> u16) -> Result<String, Problem> {
     let (pairs, rest) = bytes.as_chunks();
     let text = char::decode_utf16(pairs.iter().map(|pair| convert(*pair))).collect::<Result<String, _>>();
-    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| Problem::new("", "this UTF-16 file is damaged or cut short"))
+    text.ok()
+        .filter(|_| rest.is_empty())
+        .ok_or_else(|| Problem::of(ProblemKind::NotText, "", "this UTF-16 file is damaged or cut short"))
 }
 
 /// Decodes text that is not UTF-8. A file that is partly UTF-8, or binary, is refused rather than guessed at.
 fn decode_windows_1252(bytes: &[u8]) -> Result<String, Problem> {
     if bytes.contains(&0) || bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii()) {
         let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
-        return Err(Problem::new(tr!("line {}", 1 + valid.matches('\n').count()), "this is not text in UTF-8"));
+        return Err(Problem::of(
+            ProblemKind::NotText,
+            tr!("line {}", 1 + valid.matches('\n').count()),
+            "this is not text in UTF-8",
+        ));
     }
     let special = |byte: u8| WINDOWS_1252.chars().nth(usize::from(byte.checked_sub(0x80)?));
     Ok(bytes.iter().map(|byte| special(*byte).unwrap_or(char::from(*byte))).collect())
@@ -141,19 +147,22 @@ impl Input {
         options: &RecordingOptions,
     ) -> Result<Input, Vec<Problem>> {
         let text = &*normalize(text);
-        let fail = |message: &str| Err(vec![Problem::new("", message)]);
+        let fail = |kind, message: &str| Err(vec![Problem::of(kind, "", message)]);
         if text.trim().is_empty() {
-            return fail(&tr!("the file is empty; {EXPECTED}"));
+            return fail(ProblemKind::Empty, &tr!("the file is empty; {EXPECTED}"));
         }
         match Format::detect(text).or(fallback) {
             Some(Format::Json) => Document::from_json(text).map(Input::Scenario),
             #[cfg(not(target_arch = "wasm32"))]
             Some(Format::Toml) => Document::from_toml(text).map(Input::Scenario),
             #[cfg(target_arch = "wasm32")]
-            Some(Format::Toml) => fail("this is TOML, and the page reads JSON; convert it with `faultline convert`"),
+            Some(Format::Toml) => fail(
+                ProblemKind::WrongFormat,
+                "this is TOML, and the page reads JSON; convert it with `faultline convert`",
+            ),
             Some(Format::History(syntax)) => recording::read_history(text, syntax, options).map(Input::Recording),
             Some(Format::ShiViz) => recording::read_shiviz_log(text, options).map(Input::Recording),
-            None => fail(&tr!("unknown format; {EXPECTED}")),
+            None => fail(ProblemKind::WrongFormat, &tr!("unknown format; {EXPECTED}")),
         }
     }
 }

@@ -33,6 +33,7 @@ pub mod manual;
 mod parameters;
 mod parse;
 mod problem;
+mod problem_kind;
 mod property;
 mod recording;
 mod reporters;
@@ -72,6 +73,7 @@ pub use limits::MAX_DOCUMENT_BYTES;
 pub(crate) use limits::name_error;
 pub use parameters::parameter_range;
 pub use problem::{Problem, is_invisible};
+pub use problem_kind::ProblemKind;
 pub use property::{CheckRule, MIN_CHECK_INTERVAL, Property, StoredVerdict};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use recording::{CheckOutcome, History, Syntax};

@@ -4,7 +4,7 @@ use crate::model::names::Spelling;
 use crate::model::{KindInfo, Settings, find_kind};
 use crate::sim::{FieldKind, Machine, Micros, PlainNumber, Value};
 
-use super::{Document, Parameter, Problem, SimAction};
+use super::{Document, Parameter, Problem, ProblemKind, SimAction};
 
 impl Document {
     /// Returns the documented name of a parameter. One that is named after its setting has the setting's standard name.
@@ -38,11 +38,11 @@ impl Document {
             return Err(Problem::unknown("", "parameter", name, names.iter().map(String::as_str)));
         };
         let value = self.parameter_value(parameter, value);
-        Ok((parameter, value.map_err(|message| Problem::new(tr!("parameter {name}"), message))?))
+        Ok((parameter, value.map_err(|problem| problem.within(&tr!("parameter {name}")))?))
     }
 
     /// Validates a value for a parameter, and converts it to the released spelling.
-    pub(super) fn parameter_value(&self, parameter: &Parameter, value: &Value) -> Result<Value, String> {
+    pub(super) fn parameter_value(&self, parameter: &Parameter, value: &Value) -> Result<Value, Problem> {
         let Some(kind) = self.kind_of(&parameter.group) else {
             return parameter.check_value(value).map(|()| value.clone());
         };
@@ -55,13 +55,14 @@ impl Document {
 
 impl Parameter {
     /// Checks a value against the parameter's own `min` and `max`. The setting validates everything else.
-    fn check_value(&self, value: &Value) -> Result<(), String> {
+    fn check_value(&self, value: &Value) -> Result<(), Problem> {
         let (min, max) = (self.min.unwrap_or(f64::MIN), self.max.unwrap_or(f64::MAX));
         let in_range = |number: f64| number >= min && number <= max;
+        let out_of_range = |message: String| Err(Problem::of(ProblemKind::OutOfRange, "", message));
         match value {
             Value::Number(number) if !in_range(*number) => {
                 let [min, max, number] = [min, max, *number].map(PlainNumber);
-                Err(match (self.min, self.max) {
+                out_of_range(match (self.min, self.max) {
                     (None, _) => tr!("expected at most {max}, found {number}"),
                     (_, None) => tr!("expected at least {min}, found {number}"),
                     _ => tr!("expected a number from {} to {}, found {}", min, max, number),
@@ -71,7 +72,7 @@ impl Parameter {
             Value::Text(text) => match Micros::parse(text) {
                 Ok(duration) if !in_range(duration.0 as f64 / 1e6) => {
                     let [min, max] = [min, max].map(|seconds| Micros::from_f64(seconds * 1e6));
-                    Err(match self.max {
+                    out_of_range(match self.max {
                         None => tr!("expected at least {min}, found {number}", number = duration),
                         Some(_) => tr!("expected {} to {}, found {duration}", min, max),
                     })
@@ -90,12 +91,12 @@ pub fn parameter_range(parameter: &Parameter, kind: &FieldKind) -> Option<(f64, 
 }
 
 /// Checks that a component kind accepts this value for a setting.
-pub(super) fn check_setting(kind: &KindInfo, field: &str, value: &Value) -> Result<(), String> {
+pub(super) fn check_setting(kind: &KindInfo, field: &str, value: &Value) -> Result<(), Problem> {
     let mut settings = Settings::new();
     settings.insert(field.to_owned(), value.clone());
     kind.template("", "", Machine::default(), &settings)
         .map(drop)
-        .map_err(|error| tr!("a {}: {}", kind.name, error.told))
+        .map_err(|error| Problem::of(ProblemKind::of_setting(kind, field), "", tr!("a {}: {}", kind.name, error.told)))
 }
 
 /// Removes a document's scheduled changes to a parameter that the user set before the start.

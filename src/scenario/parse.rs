@@ -4,7 +4,7 @@ use crate::model::names::Spelling;
 
 use super::limits::MAX_DOCUMENT_BYTES;
 use super::spelling::{respell, respell_path};
-use super::{Document, Problem, Tree, schema};
+use super::{Document, Problem, ProblemKind, Tree, schema};
 
 impl Document {
     /// Parses and validates a JSON document.
@@ -17,7 +17,11 @@ impl Document {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         // Check this before parsing, so that a deeply nested list is reported as not being a document.
         if !text.trim_ascii_start().starts_with(['{', '/', '#']) {
-            return Err(vec![Problem::new("", "expected a document: an object with at least a name and a title")]);
+            return Err(vec![Problem::of(
+                ProblemKind::WrongFormat,
+                "",
+                "expected a document: an object with at least a name and a title",
+            )]);
         }
         Document::from_tree(Tree::from_json(text))
     }
@@ -64,5 +68,5 @@ fn check_length(text: &str) -> Result<(), Vec<Problem>> {
         return Ok(());
     }
     let message = tr!("the document is {} bytes long; {MAX_DOCUMENT_BYTES} is the limit", text.len());
-    Err(vec![Problem::new("", message)])
+    Err(vec![Problem::of(ProblemKind::LimitExceeded, "", message)])
 }

@@ -5,9 +5,13 @@ use std::fmt;
 pub use crate::sim::is_invisible;
 use crate::sim::nearest_hint;
 
+use super::ProblemKind;
+
 /// One error in a document.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
+    /// The cause. Match on this rather than on the message, whose wording and language can change.
+    pub kind: ProblemKind,
     /// The path, such as `groups[1].config.heartbeat`. Empty for the whole document.
     pub at: String,
     /// The message: what is wrong, what was expected, and the nearest valid name for a misspelling.
@@ -15,10 +19,21 @@ pub struct Problem {
 }
 
 impl Problem {
+    /// Creates a problem of the kind [`ProblemKind::Other`], for code outside this crate. Both arguments are truncated,
+    /// and invisible characters are replaced.
+    pub fn new(path: impl AsRef<str>, message: impl AsRef<str>) -> Problem {
+        Problem::of(ProblemKind::Other, path, message)
+    }
+
     /// Creates a problem. Both arguments may quote untrusted input, so they are truncated and invisible characters
     /// are replaced.
-    pub fn new(path: impl AsRef<str>, message: impl AsRef<str>) -> Problem {
-        Problem { at: sanitize(path.as_ref(), 160), told: sanitize(message.as_ref(), 700) }
+    pub(crate) fn of(kind: ProblemKind, path: impl AsRef<str>, message: impl AsRef<str>) -> Problem {
+        Problem { kind, at: sanitize(path.as_ref(), 160), told: sanitize(message.as_ref(), 700) }
+    }
+
+    /// Places the problem at `path`. Its previous location, if any, becomes part of the message.
+    pub(super) fn within(self, path: &str) -> Problem {
+        Problem::of(self.kind, path, self.to_string())
     }
 
     /// Creates a problem for an unknown name, which lists the valid names and suggests the nearest one.
@@ -51,7 +66,7 @@ impl Problem {
                 break;
             }
         }
-        Problem::new(path, message)
+        Problem::of(ProblemKind::UnknownName, path, message)
     }
 }
 

@@ -16,7 +16,7 @@ use crate::model::Violation;
 use crate::sim::{Time, Value};
 use crate::systems::recorded::process::{Script, ScriptEvent};
 
-use super::{Document, Problem, Run, Tree};
+use super::{Document, Problem, ProblemKind, Run, Tree};
 
 pub(crate) use history::Syntax;
 #[cfg(not(target_arch = "wasm32"))]
@@ -85,9 +85,10 @@ pub(super) fn read_shiviz_log(text: &str, options: &RecordingOptions) -> Result<
 fn build_recording(mut replay: replay::Replay) -> Result<Recording, Vec<Problem>> {
     let unlisted = replay.warnings.len().saturating_sub(MAX_WARNINGS);
     replay.warnings.truncate(MAX_WARNINGS);
-    replay
-        .warnings
-        .extend((unlisted > 0).then(|| Problem::new("", tr!("and {}", pluralize(unlisted, "more warning")))));
+    replay.warnings.extend(
+        (unlisted > 0)
+            .then(|| Problem::of(ProblemKind::Truncated, "", tr!("and {}", pluralize(unlisted, "more warning")))),
+    );
     let document = replay.document()?;
     let is_history = !document.checks.is_empty();
     let mut run = Run::new(Rc::new(document.clone()), document.seed).map_err(|problem| vec![problem])?;
@@ -118,8 +119,8 @@ fn pluralize(number: usize, noun: &str) -> String {
     tr!("{number} {noun}{}", if number == 1 { "" } else { plural })
 }
 
-fn problem_at_line(line: u32, message: impl AsRef<str>) -> Problem {
-    Problem::new(tr!("line {line}"), message)
+fn problem_at_line(kind: ProblemKind, line: u32, message: impl AsRef<str>) -> Problem {
+    Problem::of(kind, tr!("line {line}"), message)
 }
 
 /// Finds the line numbers of ascending offsets in linear time.

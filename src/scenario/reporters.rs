@@ -12,7 +12,7 @@ use crate::trace::{KIND_NAMES, Metrics, READ_METRICS, Stat};
 use super::checker::Checker;
 use super::parameters::schedules_change_of;
 use super::problem::excerpt;
-use super::{CheckRule, Condition, Document, Group, Measurement, Problem, Property, STATES, SimAction};
+use super::{CheckRule, Condition, Document, Group, Measurement, Problem, ProblemKind, Property, STATES, SimAction};
 
 /// Names that users try, with the metrics that they most likely mean.
 const SYNONYMS: [(&[&str], &[&str]); 3] = [
@@ -36,8 +36,9 @@ impl Document {
     pub fn warnings(&self) -> Vec<Problem> {
         let reporters = Reporters::new(self);
         let mut warnings = Vec::new();
-        let mut warn =
-            |path: String, reason: Option<String>| warnings.extend(reason.map(|message| Problem::new(path, message)));
+        let mut warn = |path: String, reason: Option<String>| {
+            warnings.extend(reason.map(|message| Problem::of(ProblemKind::NeverReported, path, message)))
+        };
         for (index, rule) in self.checks.iter().enumerate() {
             warn(format!("checks[{index}]"), reporters.missing_for_check(rule));
         }

@@ -15,8 +15,8 @@ pub(super) use values::keyword_schema;
 
 use crate::sim::Micros;
 
-use super::Problem;
 use super::tree::{Path, Tree};
+use super::{Problem, ProblemKind};
 
 /// The number of problems after which validation stops, since an untrusted document can have very many.
 const MAX_PROBLEMS: usize = 20;
@@ -104,9 +104,9 @@ impl Reader {
     }
 
     /// Reports a problem in a field.
-    pub(super) fn report_in(&mut self, field: &str, message: &str) {
+    pub(super) fn report_in(&mut self, kind: ProblemKind, field: &str, message: &str) {
         let parent = self.path.enter(field);
-        self.report(message);
+        self.report_as(kind, message);
         self.path.leave(parent);
     }
 
@@ -139,26 +139,27 @@ impl Reader {
         self.path.leave(parent);
     }
 
-    /// Reports a problem at the current path.
+    /// Reports a problem of the kind [`ProblemKind::Other`] at the current path, for code outside this crate.
     pub fn report(&mut self, message: &str) {
+        self.report_as(ProblemKind::Other, message);
+    }
+
+    /// Reports a problem at the current path.
+    pub(crate) fn report_as(&mut self, kind: ProblemKind, message: &str) {
         if !self.is_full() {
-            self.problems.push(Problem::new(self.path.text(), message));
+            self.problems.push(Problem::of(kind, self.path.text(), message));
         }
     }
 
     /// Reports a type mismatch: "expected …, found …".
     pub fn expected(&mut self, expected: &str, tree: &Tree) {
-        self.report(&tr!("expected {expected}, found {}", tree.describe()));
+        self.report_as(ProblemKind::WrongType, &tr!("expected {expected}, found {}", tree.describe()));
     }
 
-    fn report_unknown(&mut self, category: &str, name: &str, names: &[&str]) {
+    fn report_unknown(&mut self, kind: ProblemKind, category: &str, name: &str, names: &[&str]) {
         if !self.is_full() {
-            self.problems.push(Problem::unknown(
-                self.path.text(),
-                category,
-                name,
-                names.iter().map(|key| standard_key(key, names)),
-            ));
+            let names = names.iter().map(|key| standard_key(key, names));
+            self.problems.push(Problem { kind, ..Problem::unknown(self.path.text(), category, name, names) });
         }
     }
 
@@ -171,7 +172,7 @@ impl Reader {
 
     /// Reports a duplicate field.
     fn report_duplicate(&mut self, name: &str) {
-        self.report(&tr!("duplicate field `{name}`"));
+        self.report_as(ProblemKind::Duplicate, &tr!("duplicate field `{name}`"));
     }
 
     fn fields<'t>(&mut self, tree: &'t Tree) -> &'t [(String, Tree)] {
@@ -198,7 +199,7 @@ impl Reader {
             let Some(index) = slots.iter().position(|(key, ..)| key == name) else {
                 if !self.is_full() {
                     let names: Vec<&str> = slots.iter().map(|(key, ..)| *key).collect();
-                    self.report_unknown("field", name, &names);
+                    self.report_unknown(ProblemKind::UnknownField, "field", name, &names);
                 }
                 // Do not report missing fields too: the missing one is probably the misspelled one.
                 complete = false;
@@ -213,7 +214,7 @@ impl Reader {
         for (index, (name, presence, _)) in slots.iter().enumerate() {
             if complete && *presence == Presence::Required && seen & 1 << index == 0 {
                 let keys: Vec<&str> = slots.iter().map(|(key, ..)| *key).collect();
-                self.report(&tr!("missing field `{}`", standard_key(name, &keys)));
+                self.report_as(ProblemKind::MissingField, &tr!("missing field `{}`", standard_key(name, &keys)));
             }
         }
     }
@@ -228,7 +229,10 @@ impl Reader {
             return None;
         };
         let [(keyword, content)] = &**fields else {
-            self.report(&tr!("expected exactly one of the keys {}, found {} keys", options(), fields.len()));
+            self.report_as(
+                ProblemKind::WrongType,
+                &tr!("expected exactly one of the keys {}, found {} keys", options(), fields.len()),
+            );
             return None;
         };
         let index = self.index_of(keyword, keywords)?;
@@ -248,7 +252,7 @@ impl Reader {
     fn index_of(&mut self, keyword: &str, keywords: &[&str]) -> Option<usize> {
         let index = keywords.iter().position(|key| *key == keyword);
         if index.is_none() {
-            self.report_unknown("keyword", keyword, keywords);
+            self.report_unknown(ProblemKind::UnknownName, "keyword", keyword, keywords);
         }
         index
     }
@@ -301,7 +305,7 @@ impl Reader {
             return Micros::ZERO;
         };
         Micros::parse(text).unwrap_or_else(|message| {
-            self.report(&message);
+            self.report_as(ProblemKind::InvalidValue, &message);
             Micros::ZERO
         })
     }

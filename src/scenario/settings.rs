@@ -7,7 +7,7 @@ use super::parameters::remove_scheduled_changes;
 use super::problem::excerpt;
 use super::schema::{self, Schema, standard_key};
 use super::spelling::respell_keys;
-use super::{Document, Group, Parameter, Problem, Tree};
+use super::{Document, Group, Parameter, Problem, ProblemKind, Tree};
 
 /// The released keys of a group that can be set like a setting of its component.
 const MACHINE_KEYS: [&str; 7] = ["count", "cores", "service", "inbox", "discipline", "disk", "startup"];
@@ -39,8 +39,7 @@ impl Document {
         for (name, value) in settings {
             match name.split_once('.').filter(|_| self.find_parameter(name).is_none()) {
                 Some((group, key)) => {
-                    self.set_in_group(document, group, key, value)
-                        .map_err(|message| Problem::new(excerpt(name), message))?;
+                    self.set_in_group(document, group, key, value).map_err(|problem| problem.within(&excerpt(name)))?;
                 }
                 None if name == EVENTS && *value == Value::Flag(false) && self.find_parameter(name).is_none() => {
                     // The events stay in the list, because indices identify them.
@@ -67,14 +66,15 @@ impl Document {
         remove_scheduled_changes(document, self, parameter);
     }
 
-    fn set_in_group(&self, document: &mut Document, name: &str, key: &str, value: &Value) -> Result<(), String> {
+    fn set_in_group(&self, document: &mut Document, name: &str, key: &str, value: &Value) -> Result<(), Problem> {
         let group = document.groups.iter_mut().find(|group| group.name == name);
-        let unknown = || Problem::unknown("", "group", name, self.groups.iter().map(|group| &*group.name)).to_string();
+        let unknown = || Problem::unknown("", "group", name, self.groups.iter().map(|group| &*group.name));
         let (group, kind) = group.zip(self.kind_of(name)).ok_or_else(unknown)?;
         let Some(key) =
             MACHINE_KEYS.into_iter().find(|known| [*known, standard_key(known, &MACHINE_KEYS)].contains(&key))
         else {
-            let field = kind.check_setting(key, value)?.name.to_owned();
+            let rejected = |message| Problem::of(ProblemKind::of_setting(kind, key), "", message);
+            let field = kind.check_setting(key, value).map_err(rejected)?.name.to_owned();
             let parameter = Parameter { group: name.to_owned(), field, ..Parameter::blank() };
             self.set_initial(document, &parameter, self.parameter_value(&parameter, value)?);
             return Ok(());
@@ -85,8 +85,7 @@ impl Document {
             fields.push((key.to_owned(), value.to_tree()));
         }
         respell_keys(&mut tree, Group::shape(), Spelling::Released);
-        *group =
-            schema::read(&tree).map_err(|problems| problems.first().map_or_else(String::new, ToString::to_string))?;
+        *group = schema::read(&tree).map_err(|mut problems| problems.swap_remove(0))?;
         Ok(())
     }
 }

@@ -7,7 +7,7 @@ use crate::model::names::Spelling;
 use crate::model::{CallRole, KINDS, KindInfo, Message, Settings, find_kind};
 use crate::sim::{LinkProfile, MAX_ZONES, Machine, Micros, Template, Zone, Zones};
 
-use super::{Document, Group, LinkRule, Problem};
+use super::{Document, Group, LinkRule, Problem, ProblemKind};
 
 impl Document {
     /// Builds the templates of a run: one per group, with its links, then one per kind, for standalone components.
@@ -22,8 +22,13 @@ impl Document {
                 Problem::unknown(path("kind"), "component kind", &group.kind, KINDS.iter().map(|kind| kind.name))
             })?;
             let template = build_template(group, kind);
-            let mut template =
-                template.map_err(|error| Problem::new(path(&format!("config.{}", error.field)), error.told))?;
+            let mut template = template.map_err(|error| {
+                Problem::of(
+                    ProblemKind::of_setting(kind, &error.field),
+                    path(&format!("config.{}", error.field)),
+                    error.told,
+                )
+            })?;
             template.zones = self.zones_of(group);
             templates.push(template);
         }

@@ -21,7 +21,7 @@ use super::parameters::{check_setting, parameter_range};
 use super::problem::{Problem, excerpt, is_invisible};
 use super::schema::Reader;
 use super::templates::build_template;
-use super::{Condition, Document, Group, LinkRule, Load, MAX_PLANS, SimAction, is_member_name};
+use super::{Condition, Document, Group, LinkRule, Load, MAX_PLANS, ProblemKind, SimAction, is_member_name};
 
 impl Document {
     /// Returns the problems of the header, the sizes, the groups and the network, on which the other checks rely.
@@ -79,7 +79,7 @@ impl Document {
             let chart = &self.vitals[index];
             check_text("title", &chart.title, reader);
             if chart.lines.is_empty() || chart.lines.len() > 4 {
-                reader.report_in("lines", "expected 1 to 4 lines");
+                reader.report_in(ProblemKind::OutOfRange, "lines", "expected 1 to 4 lines");
             }
             reader.for_each_item("lines", chart.lines.len().min(4), &mut |reader, index| {
                 check_text("measure", &chart.lines[index].measure, reader);
@@ -99,16 +99,16 @@ impl Document {
         {
             let message =
                 tr!("expected up to 40 lowercase letters, digits and hyphens, found \"{}\"", excerpt(&self.name));
-            reader.report_in("name", &message);
+            reader.report_in(ProblemKind::InvalidName, "name", &message);
         }
         if self.revision == 0 {
-            reader.report_in("revision", "expected a whole number from 1, found 0");
+            reader.report_in(ProblemKind::OutOfRange, "revision", "expected a whole number from 1, found 0");
         }
         if self.title.trim().is_empty() {
-            reader.report_in("title", "a document needs a title");
+            reader.report_in(ProblemKind::Empty, "title", "a document needs a title");
         }
         if self.length.0 < 1_000_000 || self.length > MAX_DURATION {
-            reader.report_in("length", &tr!("expected 1s to 744h, found {}", self.length));
+            reader.report_in(ProblemKind::OutOfRange, "length", &tr!("expected 1s to 744h, found {}", self.length));
         }
         check_number("speed", Some(self.speed), 0.001, 100.0, reader);
         check_text("title", &self.title, reader);
@@ -124,7 +124,7 @@ impl Document {
         if conditions > MAX_CONDITIONS {
             let message =
                 tr!("there are {conditions} conditions in events, tasks and checks; {MAX_CONDITIONS} is the limit");
-            reader.report(&message);
+            reader.report_as(ProblemKind::LimitExceeded, &message);
         }
         let lists = [
             ("groups", self.groups.len(), MAX_GROUPS),
@@ -141,7 +141,7 @@ impl Document {
         ];
         for (field, len, limit) in lists {
             if len > limit {
-                reader.report_in(field, &tr!("there are {len}; {limit} is the limit"));
+                reader.report_in(ProblemKind::LimitExceeded, field, &tr!("there are {len}; {limit} is the limit"));
             }
         }
     }
@@ -154,7 +154,11 @@ impl Document {
             || group.name.contains(is_invisible)
         {
             // A recorded process keeps the name that its file gives it.
-            reader.report_in("name", &tr!("expected 1 to {MAX_PROCESS_NAME_CHARS} visible characters"));
+            reader.report_in(
+                ProblemKind::InvalidName,
+                "name",
+                &tr!("expected 1 to {MAX_PROCESS_NAME_CHARS} visible characters"),
+            );
         }
         if let Some(prefix) = &group.prefix {
             check_name("prefix", prefix, reader);
@@ -165,11 +169,11 @@ impl Document {
         }
         check_text("title", group.title.as_deref().unwrap_or_default(), reader);
         if self.groups[..index].iter().any(|other| other.name == group.name) {
-            reader.report_in("name", &tr!("duplicate group name \"{}\"", excerpt(&group.name)));
+            reader.report_in(ProblemKind::Duplicate, "name", &tr!("duplicate group name \"{}\"", excerpt(&group.name)));
         }
         let max = if CallRole::of(&group.kind).is_replicated() { MAX_REPLICAS } else { MAX_MEMBERS };
         if group.count > max {
-            reader.report_in("count", &tr!("expected up to {max}, found {}", group.count));
+            reader.report_in(ProblemKind::OutOfRange, "count", &tr!("expected up to {max}, found {}", group.count));
         }
         for coordinate in group.position.into_iter().flat_map(|(x, y)| [x, y]) {
             check_number("position", Some(coordinate), -1e5, 1e5, reader);
@@ -178,7 +182,7 @@ impl Document {
             [("tier", group.tier, 0, 63), ("cores", group.cores, 1, 1024), ("inbox", group.inbox, 0, 1_000_000)]
         {
             if number.is_some_and(|number| number < min || number > max) {
-                reader.report_in(field, &tr!("expected {min} to {max}"));
+                reader.report_in(ProblemKind::OutOfRange, field, &tr!("expected {min} to {max}"));
             }
         }
         check_distribution("service", group.service.as_ref(), reader);
@@ -189,7 +193,11 @@ impl Document {
         };
         if let Err(error) = build_template(group, kind) {
             let message = tr!("a {}: {}", kind.name, error.told);
-            reader.report_in(&format!("config.{}", excerpt(&error.field)), &message);
+            reader.report_in(
+                ProblemKind::of_setting(kind, &error.field),
+                &format!("config.{}", excerpt(&error.field)),
+                &message,
+            );
         }
     }
 
@@ -202,7 +210,11 @@ impl Document {
             }
         }
         if let Some(other) = self.links[..index].iter().position(|other| other.connects(ends.0, ends.1)) {
-            reader.report_in("between", &tr!("links[{other}] already connects these two groups"));
+            reader.report_in(
+                ProblemKind::Duplicate,
+                "between",
+                &tr!("links[{other}] already connects these two groups"),
+            );
         }
         for (field, share) in [("loss", rule.loss), ("duplicate", rule.duplicate), ("reorder", rule.reorder)] {
             check_number(field, Some(share), 0.0, 1.0, reader);
@@ -233,7 +245,7 @@ impl Document {
                 "this group has no backend, because it sends requests only to connected groups listed after it; move the group \"{}\" after it",
                 excerpt(&earlier.name)
             );
-            reader.report(&message);
+            reader.report_as(ProblemKind::InvalidConnection, &message);
         }
     }
 
@@ -251,13 +263,16 @@ impl Document {
                     None => reader.report_unknown_in(&path, "group", name, &mut self.group_names()),
                     Some(other) if !CallRole::of(&other.kind).serves_requests() => {
                         reader.report_in(
+                            ProblemKind::InvalidConnection,
                             &path,
                             &tr!("the group \"{name}\" cannot be a backend: a {} does not serve requests", other.kind),
                         );
                     }
-                    Some(_) if !linked => {
-                        reader.report_in(&path, &tr!("this group is not connected to the group \"{name}\"; add a link"))
-                    }
+                    Some(_) if !linked => reader.report_in(
+                        ProblemKind::InvalidConnection,
+                        &path,
+                        &tr!("this group is not connected to the group \"{name}\"; add a link"),
+                    ),
                     Some(_) => {}
                 }
             }
@@ -268,15 +283,21 @@ impl Document {
     fn check_initial_size(&self, reader: &mut Reader) {
         let nodes: u64 = self.groups.iter().map(|group| u64::from(group.count)).sum();
         if nodes > u64::from(MAX_INITIAL_NODES) {
-            reader
-                .report_in("groups", &tr!("the groups have {nodes} nodes in total; {MAX_INITIAL_NODES} is the limit"));
+            reader.report_in(
+                ProblemKind::LimitExceeded,
+                "groups",
+                &tr!("the groups have {nodes} nodes in total; {MAX_INITIAL_NODES} is the limit"),
+            );
         }
         let pair_count =
             |rule: &LinkRule| self.group_size(&rule.between.0).saturating_mul(self.group_size(&rule.between.1));
         let links: u64 = self.links.iter().map(pair_count).sum();
         if links > MAX_INITIAL_LINKS {
-            reader
-                .report_in("links", &tr!("the links connect {links} pairs of nodes; {MAX_INITIAL_LINKS} is the limit"));
+            reader.report_in(
+                ProblemKind::LimitExceeded,
+                "links",
+                &tr!("the links connect {links} pairs of nodes; {MAX_INITIAL_LINKS} is the limit"),
+            );
         }
         for group in self.groups.iter().filter(|group| group.count > 0) {
             let linked = |other: &&Group| self.links.iter().any(|rule| rule.connects(&group.name, &other.name));
@@ -286,7 +307,7 @@ impl Document {
                 let name = excerpt(&group.name);
                 let message =
                     tr!("each member of \"{name}\" would have {degree} links; {MAX_LINKS_PER_NODE} is the limit");
-                reader.report_in("links", &message);
+                reader.report_in(ProblemKind::LimitExceeded, "links", &message);
             }
         }
     }
@@ -298,14 +319,14 @@ impl Document {
 
     fn check_load(&self, load: &Load, reader: &mut Reader) {
         if load.steps.len() > MAX_LIST_LEN {
-            reader.report_in("steps", &tr!("{MAX_LIST_LEN} is the limit"));
+            reader.report_in(ProblemKind::LimitExceeded, "steps", &tr!("{MAX_LIST_LEN} is the limit"));
         }
         let Some(kind) = self.kind_of(&load.group) else {
             return reader.report_unknown_in("group", "group", &load.group, &mut self.group_names());
         };
         reader.for_each_item("steps", load.steps.len(), &mut |reader, step| {
-            if let Err(message) = check_setting(kind, &load.field, &load.steps[step].value) {
-                reader.report(&message);
+            if let Err(problem) = check_setting(kind, &load.field, &load.steps[step].value) {
+                reader.report_as(problem.kind, &problem.told);
             }
         });
     }
@@ -315,17 +336,25 @@ impl Document {
         check_name("name", &parameter.name, reader);
         check_text("title", &parameter.title, reader);
         if self.dials[..index].iter().any(|other| other.name == parameter.name) {
-            reader.report_in("name", &tr!("duplicate parameter name \"{}\"", excerpt(&parameter.name)));
+            reader.report_in(
+                ProblemKind::Duplicate,
+                "name",
+                &tr!("duplicate parameter name \"{}\"", excerpt(&parameter.name)),
+            );
         }
         for (field, bound) in [("min", parameter.min), ("max", parameter.max)] {
             if bound.is_some_and(|bound| !bound.is_finite()) {
-                reader.report_in(field, "expected a number");
+                reader.report_in(ProblemKind::WrongType, field, "expected a number");
             }
         }
         if let (Some(min), Some(max)) = (parameter.min, parameter.max)
             && min > max
         {
-            reader.report_in("max", &tr!("{} is below min, {}", PlainNumber(max), PlainNumber(min)));
+            reader.report_in(
+                ProblemKind::Conflict,
+                "max",
+                &tr!("{} is below min, {}", PlainNumber(max), PlainNumber(min)),
+            );
         }
         let Some(kind) = self.kind_of(&parameter.group) else {
             return reader.report_unknown_in("group", "group", &parameter.group, &mut self.group_names());
@@ -341,7 +370,7 @@ impl Document {
                 PlainNumber(min),
                 PlainNumber(max)
             );
-            reader.report(&message);
+            reader.report_as(ProblemKind::OutOfRange, &message);
         }
         if field.is_none() {
             let names = &mut kind.fields().iter().map(|field| kind.setting_name(field.name));
@@ -381,22 +410,31 @@ impl LinkRule {
 
 fn check_name(field: &str, name: &str, reader: &mut Reader) {
     if let Some(message) = name_error(name) {
-        reader.report_in(field, &message);
+        reader.report_in(ProblemKind::InvalidName, field, &message);
     }
 }
 
 fn check_text(field: &str, text: &str, reader: &mut Reader) {
     if text.chars().count() > MAX_TEXT_CHARS {
-        reader.report_in(field, &tr!("the text is longer than {MAX_TEXT_CHARS} characters"));
+        reader.report_in(
+            ProblemKind::LimitExceeded,
+            field,
+            &tr!("the text is longer than {MAX_TEXT_CHARS} characters"),
+        );
     }
     if let Some(c) = text.chars().find(|c| is_invisible(*c) && !matches!(c, '\n' | '\t')) {
-        reader.report_in(field, &tr!("the text contains an invisible character, U+{:04X}", c as u32));
+        reader.report_in(
+            ProblemKind::InvalidValue,
+            field,
+            &tr!("the text contains an invisible character, U+{:04X}", c as u32),
+        );
     }
 }
 
 fn check_number(field: &str, number: Option<f64>, min: f64, max: f64, reader: &mut Reader) {
     if let Some(number) = number.filter(|number| !(min..=max).contains(number)) {
         reader.report_in(
+            ProblemKind::OutOfRange,
             field,
             &tr!("expected a number from {} to {}, found {}", PlainNumber(min), PlainNumber(max), PlainNumber(number)),
         );
@@ -405,6 +443,6 @@ fn check_number(field: &str, number: Option<f64>, min: f64, max: f64, reader: &m
 
 fn check_distribution(field: &str, dist: Option<&Dist>, reader: &mut Reader) {
     if let Some(Err(message)) = dist.map(Dist::check) {
-        reader.report_in(field, &message);
+        reader.report_in(ProblemKind::InvalidValue, field, &message);
     }
 }

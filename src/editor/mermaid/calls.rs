@@ -6,6 +6,7 @@ use std::fmt;
 use crate::common::calls::why_cannot_call;
 use crate::editor::Preset;
 use crate::model::find_kind;
+use crate::scenario::ProblemKind;
 use crate::sim::CompactSort;
 
 use super::flowchart::{Edge, Flowchart, Heads};
@@ -58,6 +59,21 @@ pub enum NoteKind {
     AddedClients(String),
     Idle(String),
     Unconnected(String),
+}
+
+impl NoteKind {
+    pub(super) fn problem_kind(&self) -> ProblemKind {
+        match self {
+            Self::Reply(..) | Self::Cycle(..) | Self::Impossible(..) => ProblemKind::Skipped,
+            Self::Reversed(..)
+            | Self::Directed(..)
+            | Self::Replica(..)
+            | Self::AddedWorker(_)
+            | Self::AddedQueue(_)
+            | Self::AddedClients(_) => ProblemKind::Adjusted,
+            Self::Idle(_) | Self::Unconnected(_) => ProblemKind::IdleComponent,
+        }
+    }
 }
 
 impl fmt::Display for NoteKind {

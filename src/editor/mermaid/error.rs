@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::scenario::Problem;
+use crate::scenario::{Problem, ProblemKind};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct DiagramError {
@@ -30,6 +30,20 @@ pub enum ErrorKind {
     Invalid(Problem),
 }
 
+impl ErrorKind {
+    fn problem_kind(&self) -> ProblemKind {
+        match self {
+            Self::NotAFlowchart(_) => ProblemKind::WrongFormat,
+            Self::ExpectedNode(_) | Self::ExpectedArrow(_) | Self::Unclosed(_) | Self::EndWithoutSubgraph => {
+                ProblemKind::Syntax
+            }
+            Self::TooManyNodes(_) | Self::TooManyArrows(_) | Self::TooManySubgraphs(_) => ProblemKind::LimitExceeded,
+            Self::NoCalls => ProblemKind::Empty,
+            Self::Invalid(problem) => problem.kind,
+        }
+    }
+}
+
 impl fmt::Display for ErrorKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&match self {
@@ -52,6 +66,6 @@ impl fmt::Display for ErrorKind {
 
 impl DiagramError {
     pub fn problem(&self) -> Problem {
-        Problem::new(tr!("line {}", self.line), self.kind.to_string())
+        Problem::of(self.kind.problem_kind(), tr!("line {}", self.line), self.kind.to_string())
     }
 }

@@ -71,7 +71,10 @@ impl Diagram {
 
     /// Returns the notes as warnings, each at its line.
     pub fn warnings(&self) -> Vec<Problem> {
-        self.notes.iter().map(|note| Problem::new(tr!("line {}", note.line), note.kind.to_string())).collect()
+        self.notes
+            .iter()
+            .map(|note| Problem::of(note.kind.problem_kind(), tr!("line {}", note.line), note.kind.to_string()))
+            .collect()
     }
 
     fn build(flowchart: Rc<Flowchart>, guesses: Guesses) -> Result<Diagram, DiagramError> {

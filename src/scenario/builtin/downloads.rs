@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use crate::scenario::{Document, Problem};
+use crate::scenario::{Document, Problem, ProblemKind};
 
 /// Returns the JSON of a built-in scenario, if it has arrived.
 type Downloads = fn(&str) -> Option<String>;
@@ -18,7 +18,7 @@ pub fn set_downloads(downloads: Downloads) {
 
 pub fn parse(name: &str) -> Result<Document, Problem> {
     let json = DOWNLOADS.get()(name);
-    Document::from_builtin_json(
-        &json.ok_or_else(|| Problem::new("", tr!("the scenario “{name}” could not be downloaded")))?,
-    )
+    Document::from_builtin_json(&json.ok_or_else(|| {
+        Problem::of(ProblemKind::Unreadable, "", tr!("the scenario “{name}” could not be downloaded"))
+    })?)
 }

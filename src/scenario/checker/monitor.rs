@@ -4,13 +4,16 @@
 
 use std::rc::Rc;
 
-use crate::model::{Inconclusive, Record, RecordKind, Violation, World};
+use crate::model::{Inconclusive, Record, RecordKind, Violation, ViolationKind, World};
 use crate::scenario::condition::is_in_state;
 use crate::scenario::{Condition, ConditionWatcher, EvalContext, Property};
 use crate::sim::{CompactSort, Micros, NodeId, RecordId, Time, format_time};
 use crate::trace::WINDOW;
 
 use super::explanation::{explain_goal, explain_invariant, format_duration};
+
+const INVARIANT_FALSE: ViolationKind = ViolationKind::new("invariant-false");
+const DEADLINE_MISSED: ViolationKind = ViolationKind::new("deadline-missed");
 
 /// The maximum number of pending deadlines of one property. Further triggers are not tracked, which can make the check
 /// inconclusive.
@@ -286,6 +289,7 @@ impl PropertySpec {
             let message = explain_invariant(&traced.watcher, cx);
             violations.push(Violation {
                 check: self.name.clone(),
+                kind: INVARIANT_FALSE,
                 at: cx.world.now(),
                 record,
                 node,
@@ -349,6 +353,7 @@ impl PropertySpec {
         let last = cx.world.last_record();
         Violation {
             check: self.name.clone(),
+            kind: DEADLINE_MISSED,
             at: cx.world.now(),
             record: last,
             node: deadline.node.unwrap_or(NodeId(0)),

@@ -2,9 +2,11 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, Record, RecordKind, Verdict, Violation, World};
+use crate::model::{Check, Record, RecordKind, Verdict, Violation, ViolationKind, World};
 use crate::scenario::StoredVerdict;
 use crate::sim::{MemoryUsage, RecordId, Time, format_time};
+
+const RECORDED_VIOLATION: ViolationKind = ViolationKind::new("recorded-violation");
 
 impl StoredVerdict {
     /// Returns the verdict for a replay that has not reached a violation.
@@ -60,6 +62,7 @@ impl Check for StoredViolation {
             let (check, message, evidence) = (self.name.clone(), self.reason.clone(), self.records.clone());
             violations.push(Violation {
                 check,
+                kind: RECORDED_VIOLATION,
                 at: record.at,
                 record: record.id,
                 node: record.node,

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use crate::check::linear::EventType;
-use crate::scenario::{Problem, Tree};
+use crate::scenario::{Problem, ProblemKind, Tree};
 
 use super::problem_at_line;
 
@@ -88,7 +88,11 @@ impl History {
         let (mut events, warnings) = syntax.parse(text)?;
         let operations = pair_events(&mut events)?;
         if operations.is_empty() {
-            return Err(Problem::new("", "this history has no client operations, so there is nothing to check"));
+            return Err(Problem::of(
+                ProblemKind::Empty,
+                "",
+                "this history has no client operations, so there is nothing to check",
+            ));
         }
         split_keys(&mut events)?;
         Ok(History { events, operations, warnings })
@@ -126,30 +130,45 @@ fn pair_events(events: &mut [Event]) -> Result<Vec<Operation>, Problem> {
         if !event.is_client() {
             continue;
         }
-        let fail = |message: String| Err(problem_at_line(event.line, tr!("process {} {message}", event.process)));
+        let fail =
+            |kind, message: String| Err(problem_at_line(kind, event.line, tr!("process {} {message}", event.process)));
         let previous = latest.get(&event.process).map(|op_index| (*op_index, operations[*op_index]));
         let call = previous.map(|(_, operation)| &events[operation.invocation]);
         let describe_call = || call.map_or(String::new(), |call| tr!("its {} of line {}", call.op(), call.line));
         match (event.kind, previous) {
             (EventType::Invoke, Some((_, Operation { completion: None, .. }))) => {
-                return fail(tr!("invokes again before {} has completed with ok, fail or info", describe_call()));
+                return fail(
+                    ProblemKind::UnpairedOperation,
+                    tr!("invokes again before {} has completed with ok, fail or info", describe_call()),
+                );
             }
             (EventType::Invoke, _) if event.op.is_none() => {
-                return fail("invokes without \"op\" (or \"f\"), the name of the operation".to_owned());
+                return fail(
+                    ProblemKind::InvalidOperation,
+                    "invokes without \"op\" (or \"f\"), the name of the operation".to_owned(),
+                );
             }
             (EventType::Invoke, _) => {
                 latest.insert(event.process.clone(), operations.len());
                 operations.push(Operation { invocation: index, completion: None });
             }
-            (_, None) => return fail("completes an operation that it never invoked".to_owned()),
+            (_, None) => {
+                return fail(ProblemKind::UnpairedOperation, "completes an operation that it never invoked".to_owned());
+            }
             (_, Some((_, Operation { completion: Some(completion), .. }))) => {
                 let line = events[completion].line;
-                return fail(tr!("has no operation in progress: {} completed on line {line}", describe_call()));
+                return fail(
+                    ProblemKind::UnpairedOperation,
+                    tr!("has no operation in progress: {} completed on line {line}", describe_call()),
+                );
             }
             (_, Some((op_index, operation))) => {
                 let op = events[operation.invocation].op.clone();
                 if event.op.is_some() && event.op != op {
-                    return fail(tr!("completes a {} instead of {}", event.op(), describe_call()));
+                    return fail(
+                        ProblemKind::UnpairedOperation,
+                        tr!("completes a {} instead of {}", event.op(), describe_call()),
+                    );
                 }
                 events[index].op = op;
                 operations[op_index].completion = Some(index);
@@ -179,7 +198,13 @@ fn split_keys(events: &mut [Event]) -> Result<(), Problem> {
         match (event.value.take(), event.kind) {
             (Some(Tree::List(mut pair)), _) if pair.len() == 2 => (event.value, event.key) = (pair.pop(), pair.pop()),
             (_, EventType::Fail | EventType::Info) | (None, EventType::Ok) => {}
-            _ => return Err(problem_at_line(event.line, "this value is not a [key, value] pair, although others are")),
+            _ => {
+                return Err(problem_at_line(
+                    ProblemKind::InvalidOperation,
+                    event.line,
+                    "this value is not a [key, value] pair, although others are",
+                ));
+            }
         }
     }
     Ok(())

@@ -6,8 +6,8 @@ mod syntax;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::scenario::Problem;
 use crate::scenario::limits::MAX_PROCESS_NAME_CHARS;
+use crate::scenario::{Problem, ProblemKind};
 use crate::sim::{Micros, Time};
 use crate::systems::recorded::process::ScriptEvent;
 
@@ -48,7 +48,11 @@ pub(super) fn read(text: &str, execution: usize) -> Result<Replay, Problem> {
     let mut executions: Vec<Vec<Event>> = blocks.into_iter().flat_map(split_at_restarts).collect();
     let total = executions.len();
     if !(1..=total).contains(&execution) {
-        return Err(Problem::new("", tr!("there is no execution {execution}; the log has {total}")));
+        return Err(Problem::of(
+            ProblemKind::OutOfRange,
+            "",
+            tr!("there is no execution {execution}; the log has {total}"),
+        ));
     }
     let events = executions.swap_remove(execution - 1);
     let mut omissions = Vec::new();
@@ -60,7 +64,7 @@ pub(super) fn read(text: &str, execution: usize) -> Result<Replay, Problem> {
     if drawn < graph.order.len() {
         omissions.push(tr!("Only the first {drawn} events are drawn."));
     }
-    warnings.splice(0..0, omissions.iter().map(|message| Problem::new("", message)));
+    warnings.splice(0..0, omissions.iter().map(|message| Problem::of(ProblemKind::Truncated, "", message)));
 
     let active: BTreeSet<usize> = events.iter().map(|event| event.host).collect();
     let messages: usize = graph.senders.iter().map(Vec::len).sum();
@@ -159,6 +163,6 @@ fn draw(graph: &CausalGraph, hosts: &[String], events: usize) -> Replay {
     Replay { lanes, links: links.into_iter().collect(), end, ..Replay::default() }
 }
 
-fn warn(warnings: &mut Vec<Problem>, event: &Event, message: String) {
-    warnings.push(problem_at_line(event.line, message));
+fn warn(kind: ProblemKind, warnings: &mut Vec<Problem>, event: &Event, message: String) {
+    warnings.push(problem_at_line(kind, event.line, message));
 }

@@ -3,7 +3,7 @@
 use std::hash::Hash;
 use std::rc::Rc;
 
-use crate::scenario::Tree;
+use crate::scenario::{ProblemKind, Tree};
 use crate::sim::{Digest, Discipline, FieldKind, FieldType, Micros, PlainNumber, Shares, SortedMap, Time, Value};
 use crate::trace::Stat;
 
@@ -270,7 +270,8 @@ impl<T: Schema> Schema for SortedMap<String, T> {
     fn read(&mut self, tree: &Tree, reader: &mut Reader) {
         let fields = reader.fields(tree);
         if fields.len() > MAX_ENTRIES {
-            return reader.report(&tr!("there are {}; {MAX_ENTRIES} is the limit", fields.len()));
+            return reader
+                .report_as(ProblemKind::LimitExceeded, &tr!("there are {}; {MAX_ENTRIES} is the limit", fields.len()));
         }
         for (name, tree) in fields {
             if reader.is_full() {

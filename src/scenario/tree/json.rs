@@ -9,7 +9,7 @@ use std::{fmt, io};
 use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde::{Serialize, Serializer};
 
-use crate::scenario::Problem;
+use crate::scenario::{Problem, ProblemKind};
 
 use super::{Path, Tree};
 
@@ -25,7 +25,7 @@ pub struct SyntaxError {
 /// Parses JSON. An error carries the path of the enclosing value, the cause, and the line and column.
 pub fn parse(text: &str) -> Result<Tree, Problem> {
     parse_located(text).map_err(|SyntaxError { path, cause, line, column }| {
-        Problem::new(path, format!("{cause} (line {line}, column {column})"))
+        Problem::of(ProblemKind::Syntax, path, format!("{cause} (line {line}, column {column})"))
     })
 }
 

@@ -8,7 +8,8 @@ use crate::scenario::parameters::check_setting;
 use crate::scenario::problem::excerpt;
 use crate::scenario::schema::Reader;
 use crate::scenario::{
-    Document, FaultPlan, MAX_CONCURRENT_FAULTS, MIN_FAULT_INTERVAL, SimAction, Task, Trigger, UnresolvedAction,
+    Document, FaultPlan, MAX_CONCURRENT_FAULTS, MIN_FAULT_INTERVAL, ProblemKind, SimAction, Task, Trigger,
+    UnresolvedAction,
 };
 use crate::sim::{LinkProfile, PlainNumber, Value};
 
@@ -17,10 +18,11 @@ use super::{check_name, check_number, check_text};
 impl Document {
     pub(super) fn check_trigger(&self, trigger: &Trigger, is_known_name: &dyn Fn(&str) -> bool, reader: &mut Reader) {
         if trigger.at.is_some() == trigger.when.is_some() {
-            reader.report("expected either at or when");
+            let kind = if trigger.at.is_some() { ProblemKind::Conflict } else { ProblemKind::MissingField };
+            reader.report_as(kind, "expected either at or when");
         }
         if trigger.then.len() > MAX_LIST_LEN {
-            reader.report_in("then", &tr!("{MAX_LIST_LEN} is the limit"));
+            reader.report_in(ProblemKind::LimitExceeded, "then", &tr!("{MAX_LIST_LEN} is the limit"));
         }
         check_text("say", &trigger.say, reader);
         reader.for_each_item("then", trigger.then.len().min(MAX_LIST_LEN), &mut |reader, index| {
@@ -37,7 +39,7 @@ impl Document {
     /// Validates the actions that demonstrate a task.
     pub(super) fn check_demo_actions(&self, task: &Task, is_known_name: &dyn Fn(&str) -> bool, reader: &mut Reader) {
         if task.show.len() > MAX_LIST_LEN {
-            reader.report_in("show", &tr!("{MAX_LIST_LEN} is the limit"));
+            reader.report_in(ProblemKind::LimitExceeded, "show", &tr!("{MAX_LIST_LEN} is the limit"));
         }
         reader.for_each_item("show", task.show.len().min(MAX_LIST_LEN), &mut |reader, index| {
             self.check_unresolved("act", &task.show[index].act, is_known_name, reader);
@@ -59,7 +61,7 @@ impl Document {
                 self.check_action(&action, &|name| selector_scope(name).is_none_or(is_known_name), reader);
                 reader.path.leave(action_parent);
             }
-            Err(problems) => problems.iter().for_each(|problem| reader.report(&problem.to_string())),
+            Err(problems) => problems.iter().for_each(|problem| reader.report_as(problem.kind, &problem.to_string())),
         }
         reader.path.leave(parent);
     }
@@ -102,10 +104,10 @@ impl Document {
                 if let SimAction::Wire { .. } = action
                     && let Err(message) = check_pairs(self.group_size(&between.0), self.group_size(&between.1))
                 {
-                    reader.report_in("between", &message);
+                    reader.report_in(ProblemKind::LimitExceeded, "between", &message);
                 }
                 if let Err(message) = action.apply_to_profile(&LinkProfile::default()).check() {
-                    reader.report(&message);
+                    reader.report_as(ProblemKind::InvalidValue, &message);
                 }
             }
             SimAction::Clock { node, .. }
@@ -114,14 +116,14 @@ impl Document {
             | SimAction::Cores { node, .. } => {
                 check_target("node", node, reader);
                 if let Err(message) = action.check_node_changes(None).and_then(|change| change.check()) {
-                    reader.report(&message);
+                    reader.report_as(ProblemKind::InvalidValue, &message);
                 }
             }
             SimAction::Isolate { node } | SimAction::Rejoin { node } => check_target("node", node, reader),
             SimAction::HealAll {} => {}
             SimAction::Partition { sides } => {
-                if let Err(message) = check_sides(sides) {
-                    return reader.report_in("sides", &message);
+                if let Err(problem) = check_sides(sides) {
+                    return reader.report_in(problem.kind, "sides", &problem.told);
                 }
                 for (index, name) in sides.iter().flatten().enumerate() {
                     check_target(&tr!("sides, name {}", index + 1), name, reader);
@@ -137,8 +139,8 @@ impl Document {
                 let finite = !matches!(value, Value::Number(number) if !number.is_finite());
                 // Only a group's kind is known here. A single node may be added with any kind.
                 match self.kind_of(node).map(|kind| check_setting(kind, field, value)) {
-                    Some(Err(message)) => reader.report(&message),
-                    None if !finite => reader.report_in("value", "expected a number"),
+                    Some(Err(problem)) => reader.report_as(problem.kind, &problem.told),
+                    None if !finite => reader.report_in(ProblemKind::WrongType, "value", "expected a number"),
                     _ => {}
                 }
             }
@@ -147,8 +149,8 @@ impl Document {
                     let names: Vec<String> = self.dials.iter().map(|other| self.parameter_name(other)).collect();
                     return reader.report_unknown_in("dial", "parameter", name, &mut names.iter().map(String::as_str));
                 };
-                if let Err(message) = self.parameter_value(parameter, value) {
-                    reader.report_in("value", &message);
+                if let Err(problem) = self.parameter_value(parameter, value) {
+                    reader.report_in(problem.kind, "value", &problem.told);
                 }
             }
         }
@@ -159,28 +161,45 @@ impl FaultPlan {
     pub(super) fn validate(&self, is_known_name: &dyn Fn(&str) -> bool, reader: &mut Reader) {
         let expected = |range: String| tr!("expected {range}");
         if self.faults.is_empty() || self.faults.len() > MAX_LIST_LEN {
-            reader.report_in("faults", &expected(tr!("1 to {} kinds of fault", MAX_LIST_LEN)));
+            reader.report_in(ProblemKind::OutOfRange, "faults", &expected(tr!("1 to {} kinds of fault", MAX_LIST_LEN)));
         }
         if self.targets.len() > MAX_LIST_LEN {
-            reader.report_in("targets", &tr!("{} is the limit", MAX_LIST_LEN));
+            reader.report_in(ProblemKind::LimitExceeded, "targets", &tr!("{} is the limit", MAX_LIST_LEN));
         }
         for name in self.targets.iter().filter(|name| !is_known_name(name)) {
-            reader.report_in("targets", &tr!("there is no node, group or zone \"{}\"", excerpt(name)));
+            reader.report_in(
+                ProblemKind::UnknownName,
+                "targets",
+                &tr!("there is no node, group or zone \"{}\"", excerpt(name)),
+            );
         }
         if self.together && self.targets.is_empty() {
-            reader.report_in("together", "a plan with correlated faults must list its targets");
+            reader.report_in(
+                ProblemKind::MissingField,
+                "together",
+                "a plan with correlated faults must list its targets",
+            );
         }
         if self.every < MIN_FAULT_INTERVAL {
-            reader.report_in("every", &expected(tr!("{MIN_FAULT_INTERVAL} or more, found {}", self.every)));
+            reader.report_in(
+                ProblemKind::OutOfRange,
+                "every",
+                &expected(tr!("{MIN_FAULT_INTERVAL} or more, found {}", self.every)),
+            );
         }
         if self.most == 0 || self.most > MAX_CONCURRENT_FAULTS {
             reader.report_in(
+                ProblemKind::OutOfRange,
                 "most",
                 &expected(tr!("1 to {MAX_CONCURRENT_FAULTS}, found {}", PlainNumber(f64::from(self.most)))),
             );
         }
         if self.until.zip(self.from).is_some_and(|(until, from)| until < from) {
-            reader.report_in("until", "the plan ends before it starts; set until later than from");
+            reader.report_in(
+                ProblemKind::Conflict,
+                "until",
+                "the plan ends before it starts; set until later than from",
+            );
         }
         check_text("name", &self.name, reader);
     }

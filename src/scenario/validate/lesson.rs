@@ -5,7 +5,7 @@ use crate::scenario::lesson::{TARGET_VALUE, evaluate, split_placeholders};
 use crate::scenario::limits::MAX_LIST_LEN;
 use crate::scenario::problem::excerpt;
 use crate::scenario::schema::Reader;
-use crate::scenario::{Challenge, Document, LessonStep, Measurement, Screen, StepSetup};
+use crate::scenario::{Challenge, Document, LessonStep, Measurement, ProblemKind, Screen, StepSetup};
 use crate::sim::{Micros, Value};
 
 use super::{check_number, check_text};
@@ -26,19 +26,27 @@ impl Document {
             let names = split_placeholders(text).into_iter().filter_map(|(_, placeholder)| Some(placeholder?.name));
             for name in names.filter(|_| step.result.is_some()) {
                 if !path.starts_with("result.") && !path.ends_with(".why") {
-                    reader.report_in(&path, "only a result or the reason for a wrong answer can quote a value");
+                    reader.report_in(
+                        ProblemKind::Conflict,
+                        &path,
+                        "only a result or the reason for a wrong answer can quote a value",
+                    );
                 } else if name != TARGET_VALUE && !step.values.contains_key(name) {
                     reader.report_unknown_in(&path, "value", name, &mut step.values.keys().map(String::as_str));
                 }
             }
         }
         for problem in step.compare.iter().filter_map(|(name, value)| self.parameter(name, value).err()) {
-            reader.report_in("compare", &problem.to_string());
+            reader.report_in(problem.kind, "compare", &problem.to_string());
         }
         if step.tasks.len() > MAX_LIST_LEN {
-            reader.report_in("tasks", &tr!("{MAX_LIST_LEN} is the limit"));
+            reader.report_in(ProblemKind::LimitExceeded, "tasks", &tr!("{MAX_LIST_LEN} is the limit"));
         } else if !step.tasks.is_empty() && !self.guided_steps().is_empty() {
-            reader.report_in("tasks", "a lesson whose steps set themselves up has no tasks; use action and result");
+            reader.report_in(
+                ProblemKind::Conflict,
+                "tasks",
+                "a lesson whose steps set themselves up has no tasks; use action and result",
+            );
         }
         reader.for_each_item("tasks", step.tasks.len(), &mut |reader, index| {
             let task = &step.tasks[index];
@@ -51,7 +59,7 @@ impl Document {
         }
         for (path, script) in step.scripts() {
             if script.len() > MAX_LIST_LEN {
-                reader.report_in(path, &tr!("{MAX_LIST_LEN} is the limit"));
+                reader.report_in(ProblemKind::LimitExceeded, path, &tr!("{MAX_LIST_LEN} is the limit"));
             }
             reader.for_each_item(path, script.len().min(MAX_LIST_LEN), &mut |reader, index| {
                 self.check_unresolved("action", &script[index].action, is_known_name, reader);
@@ -62,7 +70,11 @@ impl Document {
         step.challenge.iter().for_each(|challenge| self.check_challenge(step, challenge, reader));
         self.check_values(step, is_known_name, reader);
         if step.only_plays() && step.setup.as_ref().is_some_and(|setup| setup.pause_when.is_some()) {
-            reader.report_in("setup.pause_when", "an action without a script starts at the time of the setup, at");
+            reader.report_in(
+                ProblemKind::Conflict,
+                "setup.pause_when",
+                "an action without a script starts at the time of the setup, at",
+            );
         }
         check_experiment(step, reader);
     }
@@ -71,14 +83,18 @@ impl Document {
         check_number("setup.speed", setup.speed, 0.001, 100.0, reader);
         let settings: Vec<(String, Value)> = setup.settings.clone().into_iter().collect();
         if let Err(problem) = self.check_settings(&settings) {
-            reader.report_in("setup.settings", &problem.to_string());
+            reader.report_in(problem.kind, "setup.settings", &problem.to_string());
         }
         if setup
             .actions
             .iter()
             .any(|entry| entry.at.unwrap_or_default() + entry.wait.unwrap_or(Micros::ZERO) >= setup.at)
         {
-            reader.report_in("setup.actions", "every action of the setup must come before its time, at");
+            reader.report_in(
+                ProblemKind::Conflict,
+                "setup.actions",
+                "every action of the setup must come before its time, at",
+            );
         }
     }
 
@@ -108,32 +124,46 @@ impl Document {
         self.check_group_names("challenge.targets", &challenge.targets, reader);
         for (name, value) in challenge.fix.iter() {
             if let Err(problem) = self.parameter(name, value) {
-                reader.report_in("challenge.fix", &problem.to_string());
+                reader.report_in(problem.kind, "challenge.fix", &problem.to_string());
             } else if step.parameters().iter().all(|listed| !self.is_same_parameter(listed, name)) {
-                reader.report_in("challenge.fix", &tr!("\"{}\" is not among the screen's parameters", excerpt(name)));
+                reader.report_in(
+                    ProblemKind::Conflict,
+                    "challenge.fix",
+                    &tr!("\"{}\" is not among the screen's parameters", excerpt(name)),
+                );
             }
         }
         if !step.answers.is_empty() {
-            reader.report_in("answers", "a challenge has a goal instead of answers");
+            reader.report_in(ProblemKind::Conflict, "answers", "a challenge has a goal instead of answers");
         }
         match (step.is_fix(), challenge.solution.is_empty(), challenge.fix.is_empty()) {
-            (true, false, _) => reader.report_in("challenge.solution", "a challenge with an action is solved by fix"),
-            (false, _, false) => {
-                reader.report_in("challenge.fix", "a challenge without an action is solved by solution")
-            }
+            (true, false, _) => reader.report_in(
+                ProblemKind::Conflict,
+                "challenge.solution",
+                "a challenge with an action is solved by fix",
+            ),
+            (false, _, false) => reader.report_in(
+                ProblemKind::Conflict,
+                "challenge.fix",
+                "a challenge without an action is solved by solution",
+            ),
             _ => {}
         }
     }
 
     fn check_values(&self, step: &LessonStep, is_known_name: IsKnownName, reader: &mut Reader) {
         if step.values.len() > MAX_VALUES {
-            return reader.report_in("values", &tr!("there are {}; {MAX_VALUES} is the limit", step.values.len()));
+            return reader.report_in(
+                ProblemKind::LimitExceeded,
+                "values",
+                &tr!("there are {}; {MAX_VALUES} is the limit", step.values.len()),
+            );
         }
         let checks = self.check_names();
         for (name, value) in step.values.iter() {
             let path = format!("values.{}", excerpt(name));
             if let Some(message) = why_malformed(value) {
-                reader.report_in(&path, message);
+                reader.report_in(ProblemKind::InvalidValue, &path, message);
             }
             let targets = [value.at.as_deref(), value.queue.as_deref(), value.node.as_deref().and_then(selector_scope)];
             for target in targets.into_iter().flatten().filter(|target| !is_known_name(target)) {
@@ -172,7 +202,7 @@ fn why_malformed(value: &Measurement) -> Option<&'static str> {
 fn check_expression(path: &str, expression: &str, is_value: IsKnownName, reader: &mut Reader) {
     check_text(path, expression, reader);
     if let Err(message) = evaluate(expression, &|name| (name == TARGET_VALUE || is_value(name)).then_some(0.0)) {
-        reader.report_in(path, &message);
+        reader.report_in(ProblemKind::InvalidValue, path, &message);
     }
 }
 
@@ -180,7 +210,7 @@ fn check_expression(path: &str, expression: &str, is_value: IsKnownName, reader:
 fn check_experiment(step: &LessonStep, reader: &mut Reader) {
     let is_value = |name: &str| step.values.contains_key(name);
     if step.result.is_some() != (step.action.is_some() || step.challenge.is_some()) {
-        reader.report("a step has a result if, and only if, it has an action or a challenge");
+        reader.report_as(ProblemKind::Conflict, "a step has a result if, and only if, it has an action or a challenge");
     }
     step.action.iter().for_each(|action| check_text("action.label", &action.label, reader));
     if let Some(when) = step.result.as_ref().and_then(|result| result.when.as_ref()) {
@@ -193,10 +223,18 @@ fn check_experiment(step: &LessonStep, reader: &mut Reader) {
     if !(2..=MAX_ANSWERS).contains(&step.answers.len())
         || step.answers.iter().filter(|answer| answer.correct).count() != 1
     {
-        return reader.report_in("answers", &tr!("expected 2 to {MAX_ANSWERS} answers, one of them correct"));
+        return reader.report_in(
+            ProblemKind::InvalidValue,
+            "answers",
+            &tr!("expected 2 to {MAX_ANSWERS} answers, one of them correct"),
+        );
     }
     if step.question.is_empty() || step.action.is_none() {
-        reader.report_in("answers", "answers need a question, and an action that settles it");
+        reader.report_in(
+            ProblemKind::MissingField,
+            "answers",
+            "answers need a question, and an action that settles it",
+        );
     }
     reader.for_each_item("answers", step.answers.len(), &mut |reader, index| {
         check_expression("when", &step.answers[index].when, &is_value, reader);

@@ -9,7 +9,9 @@ use crate::scenario::limits::MAX_LIST_LEN;
 use crate::scenario::problem::excerpt;
 use crate::scenario::property::find_model;
 use crate::scenario::schema::Reader;
-use crate::scenario::{CheckRule, Condition, Document, MAX_CONDITION_DEPTH, MIN_CHECK_INTERVAL, Problem, Property};
+use crate::scenario::{
+    CheckRule, Condition, Document, MAX_CONDITION_DEPTH, MIN_CHECK_INTERVAL, Problem, ProblemKind, Property,
+};
 use crate::trace::{KIND_NAMES, MAX_PERCENTILE_WINDOW};
 
 use super::{check_name, check_text};
@@ -35,11 +37,18 @@ impl Condition {
             return;
         }
         if depth > MAX_CONDITION_DEPTH {
-            return reader.report(&tr!("conditions are nested more than {MAX_CONDITION_DEPTH} levels deep"));
+            return reader.report_as(
+                ProblemKind::LimitExceeded,
+                &tr!("conditions are nested more than {MAX_CONDITION_DEPTH} levels deep"),
+            );
         }
         let check_target = |name: &str, field: &str, reader: &mut Reader| {
             if !is_known_name(name) {
-                reader.report_in(field, &tr!("there is no node or group \"{}\"", excerpt(name)));
+                reader.report_in(
+                    ProblemKind::UnknownName,
+                    field,
+                    &tr!("there is no node or group \"{}\"", excerpt(name)),
+                );
             }
         };
         match self {
@@ -58,16 +67,17 @@ impl Condition {
             Condition::Measure { stat, above, below, over, .. } => {
                 if *over > MAX_PERCENTILE_WINDOW && stat.quantile().is_some() {
                     reader.report_in(
+                        ProblemKind::OutOfRange,
                         "measure.over",
                         &tr!("the window of a percentile can be at most {MAX_PERCENTILE_WINDOW}"),
                     );
                 }
                 if above.is_none() && below.is_none() {
-                    reader.report_in("measure", "expected above or below, or both");
+                    reader.report_in(ProblemKind::MissingField, "measure", "expected above or below, or both");
                 }
                 for value in [above, below].into_iter().flatten() {
                     if let Err(message) = to_number(value) {
-                        reader.report_in("measure", &message);
+                        reader.report_in(ProblemKind::InvalidValue, "measure", &message);
                     }
                 }
             }
@@ -78,7 +88,7 @@ impl Condition {
             }
             Condition::All(parts) | Condition::Any(parts) | Condition::Then(parts) => {
                 if parts.is_empty() || parts.len() > MAX_LIST_LEN {
-                    reader.report(&tr!("expected 1 to {MAX_LIST_LEN} conditions"));
+                    reader.report_as(ProblemKind::OutOfRange, &tr!("expected 1 to {MAX_LIST_LEN} conditions"));
                 }
                 reader.for_each_item(self.word(), parts.len(), &mut |reader, index| {
                     parts[index].validate(is_known_name, checks, depth + 1, reader);
@@ -114,7 +124,11 @@ impl CheckRule {
         check_name("name", self.name(), reader);
         let is_duplicate = document.checks[..index].iter().any(|other| other.name() == self.name());
         if is_duplicate || CHECKS.iter().any(|kind| kind.name == self.name()) {
-            reader.report_in("name", &tr!("duplicate property name \"{}\"", excerpt(self.name())));
+            reader.report_in(
+                ProblemKind::Duplicate,
+                "name",
+                &tr!("duplicate property name \"{}\"", excerpt(self.name())),
+            );
         }
         match &self.0 {
             Property::Named(_) => {}
@@ -122,14 +136,18 @@ impl CheckRule {
                 check_text("promise", description, reader);
                 check_text("reason", reason, reader);
                 if evidence.len() > MAX_LIST_LEN {
-                    reader.report_in("evidence", &tr!("{MAX_LIST_LEN} is the limit"));
+                    reader.report_in(ProblemKind::LimitExceeded, "evidence", &tr!("{MAX_LIST_LEN} is the limit"));
                 }
             }
             Property::Always { promise: description, holds, from, until, .. } => {
                 check_text("promise", description, reader);
                 document.check_condition("holds", holds, is_known_name, reader);
                 if from.zip(*until).is_some_and(|(from, until)| from > until) {
-                    reader.report_in("until", "the interval ends before it starts; set until later than from");
+                    reader.report_in(
+                        ProblemKind::Conflict,
+                        "until",
+                        "the interval ends before it starts; set until later than from",
+                    );
                 }
             }
             Property::Eventually { promise: description, holds, within, after, .. } => {
@@ -139,14 +157,14 @@ impl CheckRule {
                     document.check_condition("after", after, is_known_name, reader);
                 }
                 if within.0 == 0 {
-                    reader.report_in("within", "expected a duration greater than 0");
+                    reader.report_in(ProblemKind::OutOfRange, "within", "expected a duration greater than 0");
                 }
             }
             Property::Conserved { promise: description, entered, left, inside, at, .. } => {
                 check_text("promise", description, reader);
                 for (field, list) in [("entered", entered), ("left", left)] {
                     if list.is_empty() || list.len() > MAX_TERMS {
-                        reader.report_in(field, &tr!("expected 1 to {MAX_TERMS} names"));
+                        reader.report_in(ProblemKind::OutOfRange, field, &tr!("expected 1 to {MAX_TERMS} names"));
                     }
                     for name in list.iter().take(MAX_TERMS) {
                         check_text(field, name, reader);
@@ -165,12 +183,16 @@ impl CheckRule {
                         &mut Model::ALL.iter().map(|model| model.name()),
                     ),
                     Some(Model::Queue | Model::ListAppend | Model::Set) if initial.is_some() => {
-                        reader.report_in("initial", &tr!("a {model} starts empty and cannot have an initial number"));
+                        reader.report_in(
+                            ProblemKind::Conflict,
+                            "initial",
+                            &tr!("a {model} starts empty and cannot have an initial number"),
+                        );
                     }
                     Some(_) => {}
                 }
                 if every.is_some_and(|every| every < MIN_CHECK_INTERVAL) {
-                    reader.report_in("every", &tr!("expected at least {MIN_CHECK_INTERVAL}"));
+                    reader.report_in(ProblemKind::OutOfRange, "every", &tr!("expected at least {MIN_CHECK_INTERVAL}"));
                 }
                 validate_target(at.as_deref(), is_known_name, reader);
             }
@@ -181,6 +203,6 @@ impl CheckRule {
 
 fn validate_target(target: Option<&str>, is_known_name: &dyn Fn(&str) -> bool, reader: &mut Reader) {
     if let Some(target) = target.filter(|target| !is_known_name(target)) {
-        reader.report_in("at", &tr!("there is no node or group \"{}\"", excerpt(target)));
+        reader.report_in(ProblemKind::UnknownName, "at", &tr!("there is no node or group \"{}\"", excerpt(target)));
     }
 }

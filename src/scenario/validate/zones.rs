@@ -1,8 +1,8 @@
 //! Validates a document's zones and regions.
 
-use crate::scenario::Document;
 use crate::scenario::problem::excerpt;
 use crate::scenario::schema::Reader;
+use crate::scenario::{Document, ProblemKind};
 use crate::sim::{MAX_ZONES, SortedMap};
 
 use super::check_name;
@@ -18,30 +18,42 @@ impl Document {
         let region = &self.regions[index];
         check_name("name", &region.name, reader);
         if self.regions[..index].iter().any(|other| other.name == region.name) {
-            reader.report_in("name", &tr!("duplicate region name \"{}\"", excerpt(&region.name)));
+            reader.report_in(
+                ProblemKind::Duplicate,
+                "name",
+                &tr!("duplicate region name \"{}\"", excerpt(&region.name)),
+            );
         }
         for name in region.zones() {
             check_name("zones", name, reader);
             let others = self.regions.iter().enumerate().filter(|(other, _)| *other != index);
             if others.into_iter().any(|(_, other)| other.zones().contains(name) || other.name == *name) {
-                reader.report_in("zones", &tr!("the zone \"{}\" is already in another region", excerpt(name)));
+                reader.report_in(
+                    ProblemKind::Duplicate,
+                    "zones",
+                    &tr!("the zone \"{}\" is already in another region", excerpt(name)),
+                );
             }
         }
         if region.zones.len() > MAX_ZONES {
-            reader.report_in("zones", &tr!("{MAX_ZONES} is the limit"));
+            reader.report_in(ProblemKind::LimitExceeded, "zones", &tr!("{MAX_ZONES} is the limit"));
         }
         if !region.round_trip.is_empty() && !region.one_way.is_empty() {
-            reader.report("expected either round_trip or one_way");
+            reader.report_as(ProblemKind::Conflict, "expected either round_trip or one_way");
         }
         let on_earth = |(east, north): (f64, f64)| (-180.0..=180.0).contains(&east) && (-90.0..=90.0).contains(&north);
         if region.at.is_some_and(|at| !on_earth(at)) {
-            reader.report_in("at", "expected degrees east from -180 to 180 and degrees north from -90 to 90");
+            reader.report_in(
+                ProblemKind::OutOfRange,
+                "at",
+                "expected degrees east from -180 to 180 and degrees north from -90 to 90",
+            );
         }
         for (field, delays) in [("round_trip", &region.round_trip), ("one_way", &region.one_way)] {
             if !delays.is_empty() && delays.len() != self.regions.len() {
                 let message =
                     tr!("expected a delay for each of the {} regions, found {}", self.regions.len(), delays.len());
-                reader.report_in(field, &message);
+                reader.report_in(ProblemKind::Conflict, field, &message);
             }
         }
     }
@@ -51,12 +63,16 @@ impl Document {
         reader.for_each_item("groups", self.groups.len(), &mut |reader, index| {
             let zones = &self.groups[index].zones;
             if zones.len() > MAX_ZONES {
-                reader.report_in("zones", &tr!("{MAX_ZONES} is the limit"));
+                reader.report_in(ProblemKind::LimitExceeded, "zones", &tr!("{MAX_ZONES} is the limit"));
             }
             for name in zones.iter().take(MAX_ZONES) {
                 check_name("zones", name, reader);
                 if self.regions.iter().any(|region| region.name == *name && !region.zones.is_empty()) {
-                    reader.report_in("zones", &tr!("\"{}\" is a region; list its zones instead", excerpt(name)));
+                    reader.report_in(
+                        ProblemKind::InvalidValue,
+                        "zones",
+                        &tr!("\"{}\" is a region; list its zones instead", excerpt(name)),
+                    );
                 }
             }
         });
@@ -65,10 +81,13 @@ impl Document {
         }
         let names: SortedMap<&str, ()> = self.zone_names().map(|name| (name, ())).collect();
         if names.len() > 2 * MAX_ZONES {
-            reader.report(&tr!("there are {} zones and regions; {} is the limit", names.len(), 2 * MAX_ZONES));
+            reader.report_as(
+                ProblemKind::LimitExceeded,
+                &tr!("there are {} zones and regions; {} is the limit", names.len(), 2 * MAX_ZONES),
+            );
         }
         if let Some(name) = names.keys().find(|name| self.groups.iter().any(|group| group.name == ***name)) {
-            reader.report(&tr!("a group and a zone are both called \"{}\"", excerpt(name)));
+            reader.report_as(ProblemKind::Duplicate, &tr!("a group and a zone are both called \"{}\"", excerpt(name)));
         }
     }
 }

@@ -8,10 +8,9 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
-use crate::sim::{MemoryUsage, RecordId, SortedMap};
-use crate::systems::voting::check_state::{self, ByzantineNodes};
-use crate::systems::voting::protocol::VoteEvent;
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
+use crate::sim::MemoryUsage;
+use crate::systems::voting::check_state::RecentRounds;
 
 use super::protocol::{FlightEvent, control_law, degrees};
 
@@ -22,13 +21,12 @@ pub const MAX_TRACKED_ROUNDS: usize = 32;
 /// The number of redundant components per stage.
 const LANES: u32 = 3;
 
+const WRONG_DEFLECTION: ViolationKind = ViolationKind::new("wrong-deflection");
+
+/// One round's observations of the stages after the sensors.
 #[derive(Clone, Debug, Default)]
-struct RoundObservations {
-    /// The readings of correct sensors, with their records.
-    correct_readings: Vec<(i64, RecordId)>,
+struct Stages {
     targets: Vec<i64>,
-    /// The number of sensors that misreported.
-    faulty_sensors: u32,
     /// The maximum number of samples that any computer missed.
     missing_samples: u32,
     faulty_computers: u32,
@@ -39,15 +37,10 @@ struct RoundObservations {
 
 #[derive(Clone, Debug, Default)]
 struct ElevatorCheck {
-    rounds: SortedMap<u64, Rc<RoundObservations>>,
-    byzantine: ByzantineNodes,
+    rounds: RecentRounds<Stages, MAX_TRACKED_ROUNDS>,
 }
 
 impl ElevatorCheck {
-    fn round_mut(&mut self, number: u64) -> Option<&mut RoundObservations> {
-        check_state::round_mut(&mut self.rounds, number, MAX_TRACKED_ROUNDS)
-    }
-
     fn check_deflection(
         &mut self,
         record: &Record,
@@ -56,20 +49,19 @@ impl ElevatorCheck {
         missing: u32,
         world: &World,
     ) -> Option<Violation> {
-        let byzantine = self.byzantine.count(world);
-        let round = self.rounds.get(&number)?;
+        let byzantine = self.rounds.count_byzantine(world);
+        let round = self.rounds.get(number)?;
+        let stages = &round.stages;
         let faulty = [
-            round.faulty_sensors + round.missing_samples,
-            round.faulty_computers + round.missing_commands,
-            round.faulty_actuators + missing,
+            round.faulty_sensors + stages.missing_samples,
+            stages.faulty_computers + stages.missing_commands,
+            stages.faulty_actuators + missing,
         ];
         if faulty.iter().any(|count| 2 * (count + byzantine) >= LANES) {
             return None;
         }
-        let correct_commands = round
-            .targets
-            .iter()
-            .flat_map(|target| round.correct_readings.iter().map(|(pitch, _)| control_law(*target, *pitch)));
+        let correct_commands =
+            stages.targets.iter().flat_map(|target| round.correct_readings().map(|pitch| control_law(*target, pitch)));
         let (low, high) = (correct_commands.clone().min()?, correct_commands.max()?);
         if (low..=high).contains(&surface) {
             return None;
@@ -85,10 +77,17 @@ impl ElevatorCheck {
             faulty[1],
             faulty[2],
         );
-        let mut evidence: Vec<RecordId> = round.correct_readings.iter().map(|(_, record)| *record).collect();
-        evidence.push(record.id);
+        let evidence = round.evidence(record.id);
         let (at, record, node) = (record.at, record.id, record.node);
-        Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(description), evidence })
+        Some(Violation {
+            check: Rc::from(NAME),
+            kind: WRONG_DEFLECTION,
+            at,
+            record,
+            node,
+            told: Rc::from(description),
+            evidence,
+        })
     }
 }
 
@@ -104,15 +103,6 @@ impl Check for ElevatorCheck {
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            RecordKind::Spoilt { .. } => self.byzantine.record_corruption(record),
-            RecordKind::Fact(Event::Vote(VoteEvent::Sensed { round, reading, said: reported })) => {
-                let Some(round) = self.round_mut(*round) else { return };
-                if reading == reported {
-                    round.correct_readings.push((*reading, record.id));
-                } else {
-                    round.faulty_sensors += 1;
-                }
-            }
             RecordKind::Fact(Event::Flight(FlightEvent::Commanded {
                 round,
                 wish: target,
@@ -120,28 +110,24 @@ impl Check for ElevatorCheck {
                 broken: faulty,
                 ..
             })) => {
-                let Some(round) = self.round_mut(*round) else { return };
-                round.targets.push(*target);
-                round.missing_samples = round.missing_samples.max(*missing);
-                round.faulty_computers += u32::from(*faulty);
+                let Some(stages) = self.rounds.stages_mut(*round) else { return };
+                stages.targets.push(*target);
+                stages.missing_samples = stages.missing_samples.max(*missing);
+                stages.faulty_computers += u32::from(*faulty);
             }
             RecordKind::Fact(Event::Flight(FlightEvent::Pushed { round, missing, broken: faulty, .. })) => {
-                let Some(round) = self.round_mut(*round) else { return };
-                round.missing_commands = round.missing_commands.max(*missing);
-                round.faulty_actuators += u32::from(*faulty);
+                let Some(stages) = self.rounds.stages_mut(*round) else { return };
+                stages.missing_commands = stages.missing_commands.max(*missing);
+                stages.faulty_actuators += u32::from(*faulty);
             }
             RecordKind::Fact(Event::Flight(FlightEvent::Deflected { round, surface: Some(surface), missing })) => {
                 violations.extend(self.check_deflection(record, *round, *surface, *missing, world));
             }
-            _ => {}
+            _ => self.rounds.observe(record),
         }
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        let heap_bytes = |round: &RoundObservations| {
-            round.correct_readings.capacity() * size_of::<(i64, RecordId)>()
-                + round.targets.capacity() * size_of::<i64>()
-        };
-        check_state::report_size(&self.rounds, &self.byzantine, heap_bytes, scale);
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        self.rounds.report_size(|stages| stages.targets.capacity() * size_of::<i64>(), usage);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -6,7 +6,7 @@
 use std::rc::Rc;
 
 use crate::model::{
-    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, World,
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, ViolationKind, World,
 };
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap, Time};
 
@@ -17,6 +17,10 @@ const PROPERTY: &str =
     "Oxygen, carbon dioxide, sugar and urea are conserved: an organ uses, sends or holds all it receives or produces.";
 /// The maximum number of organs tracked. Beyond it, the check is inconclusive.
 pub const MAX_ORGANS: usize = 1_024;
+
+const UNBALANCED_LEDGER: ViolationKind = ViolationKind::new("unbalanced-ledger");
+const EXCESS_INFLOW: ViolationKind = ViolationKind::new("excess-inflow");
+const MISREPORTED_OUTFLOW: ViolationKind = ViolationKind::new("misreported-outflow");
 
 #[derive(Clone, Debug, Default)]
 struct ObservedFlows {
@@ -49,25 +53,28 @@ impl MassBalanceCheck {
     }
 
     /// Describes the discrepancy in an organ's ledger, if there is one.
-    fn find_discrepancy(&self, node: NodeId, ledger: &Ledger, world: &World) -> Option<String> {
+    fn find_discrepancy(&self, node: NodeId, ledger: &Ledger, world: &World) -> Option<(ViolationKind, String)> {
         let name = world.name(node);
         if let Some((substance, imbalance)) = ledger.imbalance() {
             let (label, amount) = (substance.name(), imbalance.unsigned_abs());
             let direction = if imbalance > 0 { "more than it received" } else { "less than it received" };
-            return Some(tr!("{name} accounts for {amount} units of {label} {direction}"));
+            return Some((UNBALANCED_LEDGER, tr!("{name} accounts for {amount} units of {label} {direction}")));
         }
         let flows = self.organs.get(&node)?;
         for substance in SUBSTANCES {
             let (inflow, inbound) = (ledger.brought.get(substance), flows.inbound.get(substance));
             if inflow > inbound {
                 let excess = inflow - inbound;
-                return Some(tr!("{name} received {excess} more units of {} than were sent to it", substance.name()));
+                return Some((
+                    EXCESS_INFLOW,
+                    tr!("{name} received {excess} more units of {} than were sent to it", substance.name()),
+                ));
             }
             let (outflow, sent) = (ledger.took.get(substance), flows.sent.get(substance));
             if outflow != sent {
-                return Some(tr!(
-                    "{name} reports an outflow of {outflow} units of {} but sent {sent}",
-                    substance.name()
+                return Some((
+                    MISREPORTED_OUTFLOW,
+                    tr!("{name} reports an outflow of {outflow} units of {} but sent {sent}", substance.name()),
                 ));
             }
         }
@@ -111,12 +118,13 @@ impl Check for MassBalanceCheck {
                 }
             }
             RecordKind::Fact(Event::Books(ledger)) => {
-                let description = self.find_discrepancy(record.node, ledger, world);
+                let discrepancy = self.find_discrepancy(record.node, ledger, world);
                 let previous =
                     self.organ_mut(record.node, record.at).and_then(|flows| flows.last_ledger.replace(record.id));
-                if let Some(description) = description {
+                if let Some((kind, description)) = discrepancy {
                     violations.push(Violation {
                         check: Rc::from(NAME),
+                        kind,
                         at: record.at,
                         record: record.id,
                         node: record.node,

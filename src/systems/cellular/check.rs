@@ -2,7 +2,9 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
 use super::protocol::CellularEvent;
@@ -17,6 +19,9 @@ const GRACE_PERIOD: Micros = Micros::secs(10);
 const CHECK_INTERVAL: Micros = Micros::ms(500);
 /// The maximum number of calls tracked, and of phones with failed calls. Beyond it, the check is inconclusive.
 pub const MAX_TRACKED: usize = 65_536;
+
+const PAGING_FAILED: ViolationKind = ViolationKind::new("paging-failed");
+const HANDOVER_OVERLAP: ViolationKind = ViolationKind::new("handover-overlap");
 
 /// A phone and a tower that carries its call.
 type Bearer = (NodeId, NodeId);
@@ -66,7 +71,15 @@ impl Check for CellularCheck {
                         tr!("{} failed to page reachable phone {}", world.name(record.node), world.name(*phone));
                     let (at, node, evidence) = (record.at, record.node, vec![record.id]);
                     let (check, description) = (Rc::from(NAME), Rc::from(description));
-                    violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
+                    violations.push(Violation {
+                        check,
+                        kind: PAGING_FAILED,
+                        at,
+                        record: record.id,
+                        node,
+                        told: description,
+                        evidence,
+                    });
                 }
             }
             RecordKind::Measure { name: "blocked" | "unanswered" | "dropped", .. }
@@ -110,6 +123,7 @@ impl Check for CellularCheck {
                     let evidence = vec![other_record, *record];
                     violations.push(Violation {
                         check,
+                        kind: HANDOVER_OVERLAP,
                         at: now,
                         record: *record,
                         node: bearer.1,

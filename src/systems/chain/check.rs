@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use crate::common::state_machine::Command;
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{CompactSort, MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::protocol::ChainEvent;
@@ -19,6 +19,10 @@ const PROPERTY: &str =
     "Each server's history of updates is a prefix of its predecessor's (Update Propagation Invariant).";
 /// The number of updates retained per history. Older updates are not checked.
 pub const MAX_RETAINED: usize = 512;
+
+const UPDATE_GAP: ViolationKind = ViolationKind::new("update-gap");
+const CONFLICTING_UPDATE: ViolationKind = ViolationKind::new("conflicting-update");
+const AHEAD_OF_PREDECESSOR: ViolationKind = ViolationKind::new("ahead-of-predecessor");
 
 /// A server's history, rebuilt from its events.
 #[derive(Clone, Debug, Default)]
@@ -51,7 +55,7 @@ impl ChainCheck {
         position: u64,
         value: &Command,
         from: Option<NodeId>,
-    ) -> Option<(String, RecordId)> {
+    ) -> Option<(ViolationKind, String, RecordId)> {
         let node_name = world.name(record.node);
         let predecessor = from.and_then(|from| self.histories.get(&from).cloned().map(|history| (from, history)));
         let history = Rc::make_mut(self.histories.or_default(record.node));
@@ -64,7 +68,7 @@ impl ChainCheck {
         if position != last + 1 {
             history.updates.drain(..history.updates.len() - 1);
             let description = tr!("{node_name} applied update {position} directly after update {last}");
-            return previous_record.map(|previous_record| (description, previous_record));
+            return previous_record.map(|previous_record| (UPDATE_GAP, description, previous_record));
         }
         let (from, predecessor) = predecessor?;
         if ![from, record.node].iter().all(|node| self.members.contains_key(node)) {
@@ -75,14 +79,18 @@ impl ChainCheck {
             Some((other, _)) if other == value => None,
             Some((other, evidence)) => {
                 let (value, other) = (value.short_label(), other.short_label());
-                Some((tr!("{node_name} applied {value} as update {position}, but {name} applied {other}"), *evidence))
+                Some((
+                    CONFLICTING_UPDATE,
+                    tr!("{node_name} applied {value} as update {position}, but {name} applied {other}"),
+                    *evidence,
+                ))
             }
             None if position > predecessor.last_position => {
                 let description = tr!(
                     "{node_name} applied update {position} from {name}, whose last update is {}",
                     predecessor.last_position
                 );
-                Some((description, record.id))
+                Some((AHEAD_OF_PREDECESSOR, description, record.id))
             }
             None => None,
         }
@@ -121,14 +129,14 @@ impl Check for ChainCheck {
                 None
             }
         };
-        let Some((description, other)) = violation.filter(|_| !self.reported) else { return };
+        let Some((kind, description, other)) = violation.filter(|_| !self.reported) else { return };
         self.reported = true;
         let mut evidence = vec![other, record.id];
         evidence.compact_sort();
         evidence.dedup();
         let description = Rc::from(world.expand_names(&tr!("Update Propagation Invariant is violated: {description}")));
         let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-        violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
+        violations.push(Violation { check, kind, at, record: record.id, node, told: description, evidence });
     }
     fn weigh(&self, usage: &mut MemoryUsage) {
         usage.add_exclusive(self.members.bytes());

@@ -5,7 +5,9 @@ use std::rc::Rc;
 
 use crate::common::chat_log::{MAX_AUTHORS, ReplayWindow};
 use crate::common::post::{PostText, author, author_seq};
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{BlockList, DropReason, ItemId, MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time, format_time};
 
 /// Maximum number of acknowledged but unstored messages to track. Beyond it, the verdict is inconclusive.
@@ -213,9 +215,10 @@ impl ChatCheck {
         world: &World,
         violations: &mut Vec<Violation>,
     ) {
-        let mut report_violation = |description: String, evidence: Vec<RecordId>| {
+        let mut report_violation = |kind: ViolationKind, description: String, evidence: Vec<RecordId>| {
             violations.push(Violation {
                 check: Rc::from(NAME),
+                kind,
                 at: record.at,
                 record: record.id,
                 node: record.node,
@@ -229,6 +232,7 @@ impl ChatCheck {
             Some(state) => {
                 if seq <= state.seq {
                     report_violation(
+                        REPEATED_MESSAGE,
                         tr!(
                             "{} displayed {} at sequence number {seq} after it had already reached {}",
                             reader_name(),
@@ -239,6 +243,7 @@ impl ChatCheck {
                     );
                 } else if seq > state.seq + 1 {
                     report_violation(
+                        SKIPPED_MESSAGE,
                         tr!(
                             "{} displayed {} at sequence number {seq} but skipped {}",
                             reader_name(),
@@ -262,6 +267,7 @@ impl ChatCheck {
         let next = window.first_seq + window.displayed.len() as u64;
         match seq.checked_sub(window.first_seq).and_then(|offset| window.displayed.get(offset as usize)) {
             Some((other_item, other_record)) if *other_item != item => report_violation(
+                CONFLICTING_ORDER,
                 tr!(
                     "{} displayed {} at sequence number {seq}, where other clients displayed a different message \
                      from {}",
@@ -340,6 +346,7 @@ impl ChatCheck {
         };
         Violation {
             check: Rc::from(NAME),
+            kind: LOST_MESSAGE,
             at: culprit.at,
             record: culprit.record,
             node: culprit.node,
@@ -442,6 +449,11 @@ impl Check for ChatCheck {
 
 const PROPERTY: &str = "No acknowledged message is lost, no client displays a message twice, and all clients see a \
     conversation in the same order, without gaps.";
+
+const REPEATED_MESSAGE: ViolationKind = ViolationKind::new("repeated-message");
+const SKIPPED_MESSAGE: ViolationKind = ViolationKind::new("skipped-message");
+const CONFLICTING_ORDER: ViolationKind = ViolationKind::new("conflicting-order");
+const LOST_MESSAGE: ViolationKind = ViolationKind::new("lost-message");
 
 pub(super) const CHECK: CheckKind =
     CheckKind { name: NAME, brief: "no loss, duplicates or reordering", promise: PROPERTY, make };

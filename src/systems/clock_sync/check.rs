@@ -9,7 +9,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Node, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Node, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{MemoryUsage, Micros, NodeChange, NodeId, RecordId, SortedMap, Time, Value};
 
 use super::protocol::{ClockSyncEvent, Reading, format_reading};
@@ -21,6 +21,9 @@ const PROPERTY: &str = "While a majority of servers are correct, every synchroni
 pub const MIN_GRACE_PERIOD: Micros = Micros::secs(20);
 /// The largest injected drift, in ppm, that does not count as a clock fault.
 const MAX_DRIFT_PPM: u32 = 1_000;
+
+const CLOCK_WENT_BACKWARD: ViolationKind = ViolationKind::new("clock-went-backward");
+const ERROR_BOUND_EXCEEDED: ViolationKind = ViolationKind::new("error-bound-exceeded");
 
 /// Checks that clocks are bounded and monotonic.
 #[derive(Clone, Debug, Default)]
@@ -104,17 +107,22 @@ impl Check for ClockBoundsCheck {
                 if previous_reading > reading && !self.is_recently_faulty(node, now) =>
             {
                 let (reading, previous) = (format_reading(reading), format_reading(previous_reading));
-                Some(("Monotonic", tr!("the clock of {name} went backward from {previous} to {reading}"), other_record))
+                Some((
+                    "Monotonic",
+                    CLOCK_WENT_BACKWARD,
+                    tr!("the clock of {name} went backward from {previous} to {reading}"),
+                    other_record,
+                ))
             }
             _ if error > bound.0 && !lacks_majority && !self.is_recently_faulty(node, now) => {
                 let (error, reading) = (Micros(error), format_reading(reading));
                 let description =
                     tr!("the clock of {name} reads {reading}, and its error of {error} exceeds its bound of {bound}");
-                Some(("Bounded", description, record.id))
+                Some(("Bounded", ERROR_BOUND_EXCEEDED, description, record.id))
             }
             _ => None,
         };
-        let Some((property, description, other_record)) =
+        let Some((property, kind, description, other_record)) =
             finding.filter(|(property, ..)| !self.reported.contains(property))
         else {
             return;
@@ -125,6 +133,7 @@ impl Check for ClockBoundsCheck {
         let description = Rc::from(tr!("{property} is violated: {description}"));
         violations.push(Violation {
             check: Rc::from(NAME),
+            kind,
             at: now,
             record: record.id,
             node,

@@ -7,7 +7,8 @@
 use std::rc::Rc;
 
 use crate::model::{
-    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World,
+    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation,
+    ViolationKind, World,
 };
 use crate::sim::{MemoryUsage, NodeId, RC_HEADER_BYTES, RecordId, SortedMap};
 
@@ -22,6 +23,12 @@ pub const MAX_UPDATES: usize = 20_000;
 pub const MAX_STATES: usize = 512;
 /// The maximum number of violations reported. Every later merge would repeat them.
 const MAX_VIOLATIONS: u32 = 4;
+
+const WRONG_G_COUNTER: ViolationKind = ViolationKind::new("wrong-g-counter");
+const WRONG_PN_COUNTER: ViolationKind = ViolationKind::new("wrong-pn-counter");
+const WRONG_REGISTER: ViolationKind = ViolationKind::new("wrong-register");
+const WRONG_SET: ViolationKind = ViolationKind::new("wrong-set");
+const STATES_DIVERGED: ViolationKind = ViolationKind::new("states-diverged");
 
 type VersionVector = Rc<[(NodeId, u64)]>;
 
@@ -126,27 +133,36 @@ impl CrdtCheck {
     }
 
     /// Describes how `values` deviates from the specification for the updates in `version`, if it does.
-    fn find_deviation(&self, version: &[(NodeId, u64)], values: &Values) -> Option<String> {
+    fn find_deviation(&self, version: &[(NodeId, u64)], values: &Values) -> Option<(ViolationKind, String)> {
         let last_updates = || self.covered_updates(version).filter_map(|(_, updates)| updates.last());
         let (g_counter, pn_counter) = (
             last_updates().map(|tracked| tracked.g_counter).sum::<u64>(),
             last_updates().map(|tracked| tracked.pn_counter).sum::<i64>(),
         );
         if g_counter != values.counter {
-            return Some(tr!("the increments total {g_counter}, but its G-counter is {}", values.counter));
+            return Some((
+                WRONG_G_COUNTER,
+                tr!("the increments total {g_counter}, but its G-counter is {}", values.counter),
+            ));
         }
         if pn_counter != values.stock {
-            return Some(tr!("the changes total {pn_counter}, but its PN-counter is {}", values.stock));
+            return Some((
+                WRONG_PN_COUNTER,
+                tr!("the changes total {pn_counter}, but its PN-counter is {}", values.stock),
+            ));
         }
         let register = last_updates().filter_map(|tracked| tracked.register).max().map(|(_, _, value)| value);
         if register != values.register {
-            return Some(tr!("the latest write is {register:?}, but its register holds {:?}", values.register));
+            return Some((
+                WRONG_REGISTER,
+                tr!("the latest write is {register:?}, but its register holds {:?}", values.register),
+            ));
         }
         let is_wrong = |element: &&u64| self.should_contain(version, **element) != values.set.contains(element);
         let element = self.elements.iter().find(is_wrong)?;
         let (last_operation, membership) =
             if values.set.contains(element) { ("removed", "is still") } else { ("added", "is not") };
-        Some(tr!("element {element} was last {last_operation}, but {membership} in its set"))
+        Some((WRONG_SET, tr!("element {element} was last {last_operation}, but {membership} in its set")))
     }
 
     fn on_merged(
@@ -158,14 +174,14 @@ impl CrdtCheck {
         world: &World,
     ) -> Option<Violation> {
         let name = world.name(record.node);
-        if let Some(description) = self.find_deviation(version, values) {
+        if let Some((kind, description)) = self.find_deviation(version, values) {
             let last = self
                 .covered_updates(version)
                 .filter_map(|(_, updates)| updates.last())
                 .map(|tracked| tracked.record)
                 .max();
             let description = tr!("specification: in the updates that {name} has received, {description}");
-            return Some(new_violation(record, description, last.into_iter().chain([record.id]).collect()));
+            return Some(new_violation(kind, record, description, last.into_iter().chain([record.id]).collect()));
         }
         if let Some(state) = self.states.iter().find(|state| state.version == *version) {
             if state.hash == hash {
@@ -175,7 +191,7 @@ impl CrdtCheck {
                 "strong convergence: {name} and {} have the same updates but different states",
                 world.name(state.node)
             );
-            return Some(new_violation(record, description, vec![state.record, record.id]));
+            return Some(new_violation(STATES_DIVERGED, record, description, vec![state.record, record.id]));
         }
         let states = Rc::make_mut(&mut self.states);
         if states.len() >= MAX_STATES {
@@ -186,9 +202,9 @@ impl CrdtCheck {
     }
 }
 
-fn new_violation(record: &Record, description: String, evidence: Vec<RecordId>) -> Violation {
+fn new_violation(kind: ViolationKind, record: &Record, description: String, evidence: Vec<RecordId>) -> Violation {
     let (at, node) = (record.at, record.node);
-    Violation { check: Rc::from(NAME), at, record: record.id, node, told: Rc::from(description), evidence }
+    Violation { check: Rc::from(NAME), kind, at, record: record.id, node, told: Rc::from(description), evidence }
 }
 
 impl Check for CrdtCheck {

@@ -1,7 +1,9 @@
 //! Invariant: a node receives replies only to pings that it has sent.
 
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::MemoryUsage;
+
+pub(super) const STRAY_REPLY: ViolationKind = ViolationKind::new("stray-reply");
 
 pub(super) const CHECK: CheckKind = CheckKind {
     name: "echo",
@@ -32,10 +34,11 @@ impl Check for NoStrayReply {
         {
             violations.push(Violation {
                 check: CHECK.name.into(),
+                kind: STRAY_REPLY,
                 at: record.at,
                 record: record.id,
                 node: record.node,
-                told: format!("{} never sent ping {}", world.name(record.node), echoed.number).into(),
+                told: tr!("{} never sent ping {}", world.name(record.node), echoed.number).into(),
                 evidence: vec![record.cause, record.id],
             });
         }

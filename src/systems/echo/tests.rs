@@ -6,6 +6,8 @@ use crate::model::{Event, Record, RecordKind};
 use crate::scenario::{Document, Run};
 use crate::sim::{Time, Value};
 
+use super::check::STRAY_REPLY;
+
 fn run(skew: f64) -> (Run, Vec<Record>) {
     let document = Document::from_toml(include_str!("echo.toml")).expect("the scenario is valid");
     let document = document.with_settings(&[("skew".to_owned(), Value::Number(skew))]).expect("skew is a parameter");
@@ -26,5 +28,6 @@ fn every_ping_gets_a_reply() {
 #[test]
 fn the_check_catches_a_wrong_reply() {
     let (run, _) = run(1.0);
-    assert_eq!(&*run.violations()[0].check, "echo");
+    let violation = &run.violations()[0];
+    assert_eq!((&*violation.check, violation.kind), ("echo", STRAY_REPLY));
 }

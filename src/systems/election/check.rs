@@ -10,7 +10,9 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{CompactSort, DropReason, MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
 use super::protocol::ElectionEvent;
@@ -26,6 +28,9 @@ pub const AGREED_WITHIN: Micros = Micros::secs(12);
 pub const MAX_TRACKED: usize = 4_096;
 /// The interval between periodic checks.
 const CHECK_INTERVAL: Micros = Micros::ms(500);
+
+const TWO_LEADERS: ViolationKind = ViolationKind::new("two-leaders");
+const WRONG_LEADER: ViolationKind = ViolationKind::new("wrong-leader");
 
 /// The observed state of an elector.
 #[derive(Clone, Debug)]
@@ -139,7 +144,15 @@ impl ElectionCheck {
                 );
                 let (check, description) = (Rc::from(NAME), Rc::from(description));
                 let record = evidence[1];
-                violations.push(Violation { check, at: now, record, node: *second, told: description, evidence });
+                violations.push(Violation {
+                    check,
+                    kind: TWO_LEADERS,
+                    at: now,
+                    record,
+                    node: *second,
+                    told: description,
+                    evidence,
+                });
             }
         }
         self.reported = conflicts;
@@ -169,7 +182,15 @@ impl ElectionCheck {
             );
             let record = elector.coordinator.map_or(self.last_fault_record, |(_, record)| record);
             let (check, description, evidence) = (Rc::from(NAME), Rc::from(description), vec![record]);
-            return Some(Violation { check, at: world.now(), record, node: *id, told: description, evidence });
+            return Some(Violation {
+                check,
+                kind: WRONG_LEADER,
+                at: world.now(),
+                record,
+                node: *id,
+                told: description,
+                evidence,
+            });
         }
         None
     }

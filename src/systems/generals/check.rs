@@ -8,7 +8,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::protocol::{GeneralsEvent, Order, order_name};
@@ -18,6 +18,9 @@ const PROPERTY: &str =
     "All loyal lieutenants obey the same order (IC1). If the commander is loyal, they obey its order (IC2).";
 /// Number of recent battles to retain.
 pub const MAX_BATTLES: usize = 32;
+
+const COMMANDER_DISOBEYED: ViolationKind = ViolationKind::new("commander-disobeyed");
+const LIEUTENANTS_DISAGREE: ViolationKind = ViolationKind::new("lieutenants-disagree");
 
 /// The observed orders of a battle, each with its general and record.
 #[derive(Clone, Debug, Default)]
@@ -70,11 +73,12 @@ impl Check for GeneralsCheck {
             return;
         }
         let (node_name, order_text) = (world.name(record.node), order_name(order));
-        let mut report = |description: String, other: RecordId| {
+        let mut report = |kind: ViolationKind, description: String, other: RecordId| {
             let (at, record, node) = (record.at, record.id, record.node);
             let evidence = vec![other, record];
             violations.push(Violation {
                 check: Rc::from(NAME),
+                kind,
                 at,
                 record,
                 node,
@@ -86,10 +90,14 @@ impl Check for GeneralsCheck {
             let (commander, ordered) = (world.name(commander), order_name(ordered));
             let description =
                 tr!("IC2: {node_name} chose {order_text} in battle {number}, but loyal {commander} ordered {ordered}");
-            report(description, other);
+            report(COMMANDER_DISOBEYED, description, other);
         } else if let Some((first, obeyed, other)) = battle.obeyed.filter(|(_, obeyed, _)| *obeyed != order) {
             let (first, obeyed) = (world.name(first), order_name(obeyed));
-            report(tr!("IC1: {node_name} chose {order_text} in battle {number}, but {first} chose {obeyed}"), other);
+            report(
+                LIEUTENANTS_DISAGREE,
+                tr!("IC1: {node_name} chose {order_text} in battle {number}, but {first} chose {obeyed}"),
+                other,
+            );
         }
         battle.obeyed.get_or_insert(observation);
     }

@@ -6,7 +6,9 @@
 use std::rc::Rc;
 
 use crate::common::check_support::{is_reliable, is_working, reachable_from};
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time, Value, format_time};
 
 use super::protocol::{Entry, GossipEvent, Timestamp};
@@ -24,6 +26,12 @@ pub const MAX_VIOLATIONS: usize = 8;
 const SITE_KINDS: [&str; 2] = ["peer", "merkle-replica"];
 /// Interval between convergence checks.
 const CHECK_INTERVAL: Micros = Micros::ms(500);
+
+const FABRICATED_UPDATE: ViolationKind = ViolationKind::new("fabricated-update");
+const RESURRECTED_ITEM: ViolationKind = ViolationKind::new("resurrected-item");
+const STALE_OVERWRITE: ViolationKind = ViolationKind::new("stale-overwrite");
+const MISSING_UPDATE: ViolationKind = ViolationKind::new("missing-update");
+const LOST_OWN_WRITE: ViolationKind = ViolationKind::new("lost-own-write");
 
 /// A peer's version of a key.
 #[derive(Clone, Copy, Debug)]
@@ -136,18 +144,21 @@ impl GossipCheck {
         if self.published.get(&entry.stamp) != Some(&(entry.key, entry.value)) {
             let description =
                 tr!("fabricated update: {name} received {update} from {sender}, but no peer published it");
-            violations.push(violation(node, record.at, record.id, description, vec![record.id]));
+            violations.push(violation(FABRICATED_UPDATE, node, record.at, record.id, description, vec![record.id]));
         }
         if let Some(previous) = previous.filter(|previous| previous.stamp > entry.stamp) {
-            let description = if previous.deleted && entry.value.is_some() {
-                tr!(
-                    "resurrected item: {name} knew that item {} was deleted, but accepted {update} from {sender}",
-                    entry.key
+            let (kind, description) = if previous.deleted && entry.value.is_some() {
+                (
+                    RESURRECTED_ITEM,
+                    tr!(
+                        "resurrected item: {name} knew that item {} was deleted, but accepted {update} from {sender}",
+                        entry.key
+                    ),
                 )
             } else {
-                tr!("stale overwrite: {name} replaced a newer version with {update} from {sender}")
+                (STALE_OVERWRITE, tr!("stale overwrite: {name} replaced a newer version with {update} from {sender}"))
             };
-            violations.push(violation(node, record.at, record.id, description, vec![previous.record, record.id]));
+            violations.push(violation(kind, node, record.at, record.id, description, vec![previous.record, record.id]));
         }
         self.update_peer(node, |peer| peer.versions.insert(entry.key, new_version(entry, record)));
     }
@@ -210,7 +221,14 @@ impl GossipCheck {
                     world.name(*source),
                     format_time(version.since)
                 );
-                violations.push(violation(*node, now, version.record, description, vec![version.record]));
+                violations.push(violation(
+                    MISSING_UPDATE,
+                    *node,
+                    now,
+                    version.record,
+                    description,
+                    vec![version.record],
+                ));
             }
         }
     }
@@ -221,8 +239,15 @@ fn new_version(entry: &Entry, record: &Record) -> Version {
     Version { stamp: entry.stamp, deleted, since: record.at, record: record.id, is_stored: true }
 }
 
-fn violation(node: NodeId, at: Time, record: RecordId, description: String, evidence: Vec<RecordId>) -> Violation {
-    Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(description), evidence }
+fn violation(
+    kind: ViolationKind,
+    node: NodeId,
+    at: Time,
+    record: RecordId,
+    description: String,
+    evidence: Vec<RecordId>,
+) -> Violation {
+    Violation { check: Rc::from(NAME), kind, at, record, node, told: Rc::from(description), evidence }
 }
 
 /// Returns whether a peer is up and all its links work.
@@ -280,7 +305,14 @@ impl Check for GossipCheck {
             if let Some((key, (_, write_record))) = lost {
                 let name = world.name(node);
                 let description = tr!("lost update: {name} restarted without its own write to item {key}");
-                violations.push(violation(node, world.now(), record, description, vec![*write_record, record]));
+                violations.push(violation(
+                    LOST_OWN_WRITE,
+                    node,
+                    world.now(),
+                    record,
+                    description,
+                    vec![*write_record, record],
+                ));
             }
         }
     }

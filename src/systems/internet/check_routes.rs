@@ -5,7 +5,9 @@
 use std::rc::Rc;
 
 use crate::common::check_support::{LOSSY_LINK_RATE, is_disruption};
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
 use super::protocol::NetworkEvent;
@@ -18,6 +20,9 @@ pub const CONVERGENCE_TIME: Micros = Micros::secs(20);
 const CHECK_INTERVAL: Micros = Micros::ms(500);
 /// The maximum number of routers tracked, and of routes per router. Beyond it, the check is inconclusive.
 pub const MAX_ROUTERS: usize = 1_000;
+
+const ROUTING_LOOP: ViolationKind = ViolationKind::new("routing-loop");
+const MISSING_ROUTE: ViolationKind = ViolationKind::new("missing-route");
 
 /// The next hop toward each host, and the record that reported it.
 type NextHops = SortedMap<NodeId, (NodeId, RecordId)>;
@@ -113,23 +118,33 @@ impl RoutingCheck {
             for router in &routers {
                 let (outcome, last_record) = self.trace_route(world, *router, host, routers.len());
                 let (router_name, host_name) = (world.name(*router), world.name(host));
-                let description = match outcome {
-                    PathOutcome::Loop => {
+                let (kind, description) = match outcome {
+                    PathOutcome::Loop => (
+                        ROUTING_LOOP,
                         tr!(
                             "{CONVERGENCE_TIME} after the last fault, the route from {router_name} to {host_name} contains a loop"
-                        )
-                    }
-                    PathOutcome::Dropped if connected.contains(router) => {
+                        ),
+                    ),
+                    PathOutcome::Dropped if connected.contains(router) => (
+                        MISSING_ROUTE,
                         tr!(
                             "{CONVERGENCE_TIME} after the last fault, {router_name} has no working route to {host_name}, although a path exists"
-                        )
-                    }
+                        ),
+                    ),
                     _ => continue,
                 };
                 let record = last_record.unwrap_or(self.last_fault_record);
                 let (check, description) = (Rc::from(NAME), Rc::from(description));
                 let evidence = vec![record];
-                return Some(Violation { check, at: world.now(), record, node: *router, told: description, evidence });
+                return Some(Violation {
+                    check,
+                    kind,
+                    at: world.now(),
+                    record,
+                    node: *router,
+                    told: description,
+                    evidence,
+                });
             }
         }
         None

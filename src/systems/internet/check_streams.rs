@@ -3,7 +3,9 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::protocol::NetworkEvent;
@@ -13,6 +15,9 @@ const PROPERTY: &str =
     "TCP delivers the segments of a stream to the application exactly once and in order, with no gaps.";
 /// The maximum number of host pairs tracked. Beyond it, the check is inconclusive.
 pub const MAX_PAIRS: usize = 4_096;
+
+const DUPLICATE_SEGMENT: ViolationKind = ViolationKind::new("duplicate-segment");
+const OUT_OF_ORDER_SEGMENT: ViolationKind = ViolationKind::new("out-of-order-segment");
 
 /// The delivery progress of one connection.
 #[derive(Clone, Copy, Debug)]
@@ -55,7 +60,11 @@ impl Check for StreamCheck {
         let mut stream = known.unwrap_or(initial);
         if *seq != stream.next_seq && !stream.reported {
             stream.reported = true;
-            let problem = if *seq < stream.next_seq { "twice" } else { "out of order" };
+            let (kind, problem) = if *seq < stream.next_seq {
+                (DUPLICATE_SEGMENT, "twice")
+            } else {
+                (OUT_OF_ORDER_SEGMENT, "out of order")
+            };
             let (receiver, from) = (world.name(record.node), world.name(*from));
             let description =
                 tr!("{receiver} delivered segment {seq} from {from} {problem}; expected segment {}", stream.next_seq);
@@ -63,6 +72,7 @@ impl Check for StreamCheck {
             let evidence = vec![stream.last_record, record.id];
             violations.push(Violation {
                 check,
+                kind,
                 at: record.at,
                 record: record.id,
                 node: record.node,

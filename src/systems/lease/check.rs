@@ -6,7 +6,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::protocol::LeaseEvent;
@@ -16,6 +16,10 @@ const PROPERTY: &str = "No ticket is sold twice, no write is accepted with a tok
     lease tokens strictly increase.";
 /// The number of recent tickets retained per box office.
 pub const MAX_TICKETS: usize = 1_024;
+
+const TOKEN_NOT_INCREASING: ViolationKind = ViolationKind::new("token-not-increasing");
+const STALE_TOKEN_WRITE: ViolationKind = ViolationKind::new("stale-token-write");
+const DOUBLE_SALE: ViolationKind = ViolationKind::new("double-sale");
 
 /// The accesses to one box office.
 #[derive(Clone, Debug, Default)]
@@ -40,12 +44,16 @@ impl MutualExclusion {
         token: u64,
         to: NodeId,
         world: &World,
-    ) -> Option<(String, Vec<RecordId>)> {
+    ) -> Option<(ViolationKind, String, Vec<RecordId>)> {
         let previous = self.last_grant.get(&record.node).copied();
         self.last_grant.insert(record.node, (token, record.id));
         let (last, earlier_record) = previous.filter(|(last, _)| *last >= token)?;
         let (service, to) = (world.name(record.node), world.name(to));
-        Some((tr!("{service} grants token {token} to {to} after already issuing token {last}"), vec![earlier_record]))
+        Some((
+            TOKEN_NOT_INCREASING,
+            tr!("{service} grants token {token} to {to} after already issuing token {last}"),
+            vec![earlier_record],
+        ))
     }
 
     /// Records an access to a box office. Returns a violation if it is a write with a stale token.
@@ -56,13 +64,13 @@ impl MutualExclusion {
         token: u64,
         is_write: bool,
         world: &World,
-    ) -> Option<(String, Vec<RecordId>)> {
+    ) -> Option<(ViolationKind, String, Vec<RecordId>)> {
         let office = Rc::make_mut(self.offices.or_default(record.node));
         match office.max_token {
             Some((max_token, holder, earlier_record)) if max_token > token => {
                 let (buyer, holder) = (world.name(buyer), world.name(holder));
                 let description = tr!("{buyer} writes with stale token {token} after {holder} used token {max_token}");
-                is_write.then(|| (description, vec![earlier_record]))
+                is_write.then(|| (STALE_TOKEN_WRITE, description, vec![earlier_record]))
             }
             _ => {
                 office.max_token = Some((token, buyer, record.id));
@@ -77,11 +85,12 @@ impl MutualExclusion {
         ticket: u64,
         buyer: NodeId,
         world: &World,
-    ) -> Option<(String, Vec<RecordId>)> {
+    ) -> Option<(ViolationKind, String, Vec<RecordId>)> {
         let office = Rc::make_mut(self.offices.or_default(record.node));
         if let Some((first_buyer, earlier_record)) = office.sold.get(&ticket) {
             let (buyer, first_buyer) = (world.name(buyer), world.name(*first_buyer));
             return Some((
+                DOUBLE_SALE,
                 tr!("double sale: ticket {ticket} is sold to {buyer} after being sold to {first_buyer}"),
                 vec![*earlier_record],
             ));
@@ -118,11 +127,12 @@ impl Check for MutualExclusion {
             }
             LeaseEvent::TurnedAway { .. } => return,
         };
-        for (description, mut evidence) in findings.into_iter().flatten() {
+        for (kind, description, mut evidence) in findings.into_iter().flatten() {
             evidence.push(record.id);
             let (at, record, node) = (record.at, record.id, record.node);
             violations.push(Violation {
                 check: Rc::from(NAME),
+                kind,
                 at,
                 record,
                 node,

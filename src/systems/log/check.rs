@@ -7,7 +7,7 @@
 use std::rc::Rc;
 
 use crate::common::check_support::evict_older_half;
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{ItemId, MemoryUsage, RecordId, SortedMap};
 use crate::systems::queue::protocol::label;
 
@@ -18,6 +18,10 @@ const PROPERTY: &str = "The records of each partition are processed in order wit
     twice, and only the current generation commits offsets.";
 /// The maximum number of accepted records tracked. The oldest are evicted first.
 pub const MAX_TRACKED: usize = 65_536;
+
+const DUPLICATE_RECORD: ViolationKind = ViolationKind::new("duplicate-record");
+const SKIPPED_RECORD: ViolationKind = ViolationKind::new("skipped-record");
+const ZOMBIE_COMMIT: ViolationKind = ViolationKind::new("zombie-commit");
 
 /// The processing progress of a partition.
 #[derive(Clone, Debug, Default)]
@@ -36,7 +40,7 @@ struct LogCheck {
 impl LogCheck {
     fn on_event(&mut self, record: &Record, event: &LogEvent, world: &World) -> Option<Violation> {
         let name = world.name(record.node);
-        let (description, evidence) = match *event {
+        let (kind, description, evidence) = match *event {
             LogEvent::Accepted { partition, offset, item } => {
                 let previous = self.locations.get(&item).copied();
                 let locations = Rc::make_mut(&mut self.locations);
@@ -50,7 +54,7 @@ impl LogCheck {
                     "duplicate record: {} is at offsets {first_offset} and {offset} of partition {partition}",
                     label(item)
                 );
-                (description, vec![first_record, record.id])
+                (DUPLICATE_RECORD, description, vec![first_record, record.id])
             }
             LogEvent::Did { partition, offset, item } => {
                 let progress = self.partitions.or_default(partition);
@@ -65,7 +69,11 @@ impl LogCheck {
                     label(item)
                 );
                 let lost = self.locations.values().find(|location| (location.0, location.1) == (partition, expected));
-                (description, lost.map(|(_, _, record)| *record).into_iter().chain([record.id]).collect())
+                (
+                    SKIPPED_RECORD,
+                    description,
+                    lost.map(|(_, _, record)| *record).into_iter().chain([record.id]).collect(),
+                )
             }
             LogEvent::Committed { partition, offset, generation, newest: current_generation }
                 if generation < current_generation =>
@@ -73,13 +81,14 @@ impl LogCheck {
                 let description =
                     tr!("zombie commit: a consumer of generation {generation} committed offset {offset} of partition \
                      {partition}, which generation {current_generation} now owns");
-                (description, vec![record.id])
+                (ZOMBIE_COMMIT, description, vec![record.id])
             }
             _ => return None,
         };
         let description = Rc::from(world.expand_names(&description));
         Some(Violation {
             check: Rc::from(NAME),
+            kind,
             at: record.at,
             record: record.id,
             node: record.node,

@@ -10,7 +10,8 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use crate::model::{
-    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World,
+    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation,
+    ViolationKind, World,
 };
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
@@ -25,6 +26,9 @@ const PROPERTY: &str = "If event a happens before event b, a has the lower Lampo
 pub const WINDOW: usize = 48;
 /// Maximum number of in-flight transfers tracked. Beyond it, the check stops and the verdict is inconclusive.
 pub const MAX_IN_FLIGHT: usize = 4_096;
+
+const LAMPORT_ORDER: ViolationKind = ViolationKind::new("lamport-order");
+const VECTOR_ORDER: ViolationKind = ViolationKind::new("vector-order");
 
 /// An event, with its true causal history and the timestamps that the process gave it.
 #[derive(Clone, Debug)]
@@ -65,7 +69,7 @@ impl ClockCheck {
                     "an event at {node} has timestamp {effect_time}, but its cause at {} has {cause_time}",
                     earlier.node
                 );
-                finding = Some(("Clock Condition", description, earlier.record));
+                finding = Some(("Clock Condition", LAMPORT_ORDER, description, earlier.record));
             }
         }
         true_clock.tick(node);
@@ -78,7 +82,7 @@ impl ClockCheck {
                 let (a, b) = (&other.stamp.vector, &stamp.vector);
                 let description =
                     tr!("an event at {} {relation} an event at {node}, but their vectors are {a} and {b}", other.node);
-                finding = finding.or(Some(("Strong Clock Condition", description, other.record)));
+                finding = finding.or(Some(("Strong Clock Condition", VECTOR_ORDER, description, other.record)));
             }
         }
         if self.window.len() >= WINDOW {

@@ -12,7 +12,8 @@
 use std::rc::Rc;
 
 use crate::model::{
-    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World,
+    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation,
+    ViolationKind, World,
 };
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
@@ -27,6 +28,15 @@ const PROPERTY: &str = "Every snapshot is a consistent cut, records the transfer
 pub const MAX_TRANSFERS: usize = 1_024;
 /// Number of snapshots kept. Older ones are not checked.
 pub const MAX_SNAPSHOTS: usize = 8;
+
+const PHANTOM_TRANSFER: ViolationKind = ViolationKind::new("phantom-transfer");
+const DUPLICATE_TRANSFER: ViolationKind = ViolationKind::new("duplicate-transfer");
+const ALTERED_TRANSFER: ViolationKind = ViolationKind::new("altered-transfer");
+const INCONSISTENT_CUT: ViolationKind = ViolationKind::new("inconsistent-cut");
+const WRONG_CHANNEL_STATE: ViolationKind = ViolationKind::new("wrong-channel-state");
+const INCONSISTENT_CUT_ACCEPTED: ViolationKind = ViolationKind::new("inconsistent-cut-accepted");
+const CONSISTENT_CUT_REJECTED: ViolationKind = ViolationKind::new("consistent-cut-rejected");
+const WRONG_TOTAL: ViolationKind = ViolationKind::new("wrong-total");
 
 /// A transfer, with the records of its send and receive.
 #[derive(Clone, Copy, Debug)]
@@ -73,16 +83,20 @@ impl SnapshotCheck {
         let Some(transfer) = transfers.get_mut(&seq) else {
             let was_evicted = transfers.keys().next().is_some_and(|first| seq < *first);
             let description = tr!("{to} receives {amount} coins that {from} never sent");
-            return (!was_evicted).then_some(("Conservation", description, record));
+            return (!was_evicted).then_some(("Conservation", PHANTOM_TRANSFER, description, record));
         };
         let (first_receive, sent_amount) = (transfer.received, transfer.amount);
         transfer.received = first_receive.or(Some(record));
         match first_receive {
-            Some(first_receive) => {
-                Some(("Conservation", tr!("{to} receives {amount} coins from {from} twice"), first_receive))
-            }
+            Some(first_receive) => Some((
+                "Conservation",
+                DUPLICATE_TRANSFER,
+                tr!("{to} receives {amount} coins from {from} twice"),
+                first_receive,
+            )),
             None if amount != sent_amount => Some((
                 "Conservation",
+                ALTERED_TRANSFER,
                 tr!("{to} receives {amount} coins, but {from} sent {sent_amount}"),
                 transfer.sent,
             )),
@@ -124,7 +138,8 @@ impl SnapshotCheck {
                             transfer.amount,
                             snapshot = snapshot_name(snapshot)
                         );
-                        cut_violation = cut_violation.or(Some(("Consistent cut", description, transfer.sent)));
+                        cut_violation =
+                            cut_violation.or(Some(("Consistent cut", INCONSISTENT_CUT, description, transfer.sent)));
                     }
                 }
                 let recorded_amount =
@@ -135,7 +150,8 @@ impl SnapshotCheck {
                          instead of {in_flight}",
                         snapshot = snapshot_name(snapshot)
                     );
-                    channel_violation = channel_violation.or(Some(("Channel state", description, sender)));
+                    channel_violation =
+                        channel_violation.or(Some(("Channel state", WRONG_CHANNEL_STATE, description, sender)));
                 }
             }
         }
@@ -145,21 +161,21 @@ impl SnapshotCheck {
                 "snapshot {snapshot} is inconsistent, but its vector clocks indicate a consistent cut",
                 snapshot = snapshot_name(snapshot)
             );
-            return Some(("Consistent cut", description, first));
+            return Some(("Consistent cut", INCONSISTENT_CUT_ACCEPTED, description, first));
         }
         if !claimed_consistent && cut_violation.is_none() {
             let description = tr!(
                 "snapshot {snapshot} is consistent, but its vector clocks indicate an inconsistent cut",
                 snapshot = snapshot_name(snapshot)
             );
-            return Some(("Consistent cut", description, first));
+            return Some(("Consistent cut", CONSISTENT_CUT_REJECTED, description, first));
         }
         cut_violation.or(channel_violation).or_else(|| {
             let description = tr!(
                 "snapshot {snapshot} totals {total} coins instead of {expected}",
                 snapshot = snapshot_name(snapshot)
             );
-            (total != expected).then_some(("Conservation", description, first))
+            (total != expected).then_some(("Conservation", WRONG_TOTAL, description, first))
         })
     }
 

@@ -15,7 +15,9 @@ mod outages;
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{CompactSort, MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time, Value, format_time};
 
 use super::swim::{Incarnation, MemberStatus};
@@ -31,6 +33,12 @@ pub const MAX_MEMBERS: usize = 256;
 pub const MAX_DEADLINES: usize = 4_096;
 /// Maximum number of violations reported.
 pub const MAX_VIOLATIONS: usize = 32;
+
+const INCARNATION_NOT_INCREASING: ViolationKind = ViolationKind::new("incarnation-not-increasing");
+const FORGED_INCARNATION: ViolationKind = ViolationKind::new("forged-incarnation");
+const FALSE_POSITIVE: ViolationKind = ViolationKind::new("false-positive");
+const UNDETECTED_FAILURE: ViolationKind = ViolationKind::new("undetected-failure");
+const UNRECOGNIZED_MEMBER: ViolationKind = ViolationKind::new("unrecognized-member");
 
 /// One member's entry for another, with the record that set it.
 #[derive(Clone, Copy, Debug)]
@@ -77,7 +85,7 @@ impl MembershipCheck {
         subject: NodeId,
         at: Time,
         record: RecordId,
-        description: String,
+        (kind, description): (ViolationKind, String),
         violations: &mut Vec<Violation>,
     ) {
         if self.reported.len() >= MAX_VIOLATIONS || self.reported.contains(&(observer, subject)) {
@@ -91,6 +99,7 @@ impl MembershipCheck {
         evidence.dedup();
         violations.push(Violation {
             check: Rc::from(NAME),
+            kind,
             at,
             record,
             node: observer,
@@ -155,7 +164,14 @@ impl MembershipCheck {
                 if *incarnation <= previous {
                     let description =
                         tr!("{} reports incarnation {incarnation} after {previous}", world.name(observer));
-                    self.report_violation(observer, observer, record.at, record.id, description, violations);
+                    self.report_violation(
+                        observer,
+                        observer,
+                        record.at,
+                        record.id,
+                        (INCARNATION_NOT_INCREASING, description),
+                        violations,
+                    );
                 }
             }
             Event::Believes { node, standing: status, incarnation, from } => {
@@ -174,7 +190,14 @@ impl MembershipCheck {
                     let description =
                         tr!("{observer_name} lists incarnation {incarnation} of {name}, which has only reached \
                          {max_incarnation}: another member incremented it");
-                    self.report_violation(observer, *node, record.at, record.id, description, violations);
+                    self.report_violation(
+                        observer,
+                        *node,
+                        record.at,
+                        record.id,
+                        (FORGED_INCARNATION, description),
+                        violations,
+                    );
                 }
                 if *status == MemberStatus::Faulty && from.is_none() {
                     self.check_declaration(record, *node, world, violations);
@@ -206,7 +229,7 @@ impl MembershipCheck {
             }
         };
         let description = tr!("accuracy: {observer_name} declared {name} failed, but it {explanation}");
-        self.report_violation(observer, node, record.at, record.id, description, violations);
+        self.report_violation(observer, node, record.at, record.id, (FALSE_POSITIVE, description), violations);
     }
 
     /// Checks that every member with no outage during the deadline has detected all crashes and lists all live members.
@@ -231,7 +254,12 @@ impl MembershipCheck {
                             "completeness: {name} is down (since {} s), undetected by {observer_name} after {deadline}",
                             format_time(since)
                         );
-                        pending.push((*observer, *node, subject_state.last_transition.max(record), description));
+                        pending.push((
+                            *observer,
+                            *node,
+                            subject_state.last_transition.max(record),
+                            (UNDETECTED_FAILURE, description),
+                        ));
                     }
                 } else if has_lasted(healthy_since(*node), deadline)
                     && has_lasted(self.outages.reachable_since(*observer, *node, world), deadline)
@@ -243,12 +271,12 @@ impl MembershipCheck {
                     let description = tr!(
                         "accuracy: {name} has been reachable for {deadline}, but {observer_name} lists it as {status}"
                     );
-                    pending.push((*observer, *node, record, description));
+                    pending.push((*observer, *node, record, (UNRECOGNIZED_MEMBER, description)));
                 }
             }
         }
-        for (observer, node, record, description) in pending {
-            self.report_violation(observer, node, now, record, description, violations);
+        for (observer, node, record, finding) in pending {
+            self.report_violation(observer, node, now, record, finding, violations);
         }
     }
 }

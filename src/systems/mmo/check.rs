@@ -6,7 +6,9 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{ItemId, MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::handover::{PlayerEvent, label, player_item};
@@ -15,6 +17,10 @@ const NAME: &str = "one-place";
 const PROPERTY: &str = "No player or item is ever lost or duplicated.";
 /// Bounds the tracked players and items, at 4 entries per player. Beyond it, the check is inconclusive.
 pub const MAX_PLAYERS: usize = 4_096;
+
+const DUPLICATE_PLAYER: ViolationKind = ViolationKind::new("duplicate-player");
+const DUPLICATE_ITEM: ViolationKind = ViolationKind::new("duplicate-item");
+const LOST_LAST_COPY: ViolationKind = ViolationKind::new("lost-last-copy");
 
 /// A player who is in a zone.
 #[derive(Clone, Debug)]
@@ -56,7 +62,7 @@ impl Census {
         player: NodeId,
         items: &Rc<[ItemId]>,
         world: &World,
-    ) -> Vec<(String, RecordId)> {
+    ) -> Vec<(ViolationKind, String, RecordId)> {
         let mut duplicates = Vec::new();
         let zone = record.node;
         for ((other, other_zone), presence) in self.present.iter().filter(|((_, other_zone), _)| *other_zone != zone) {
@@ -64,6 +70,7 @@ impl Census {
                 let (name, zone_name, other_zone) = (world.name(player), world.name(zone), world.name(*other_zone));
                 duplicates.push((
                     player_item(player),
+                    DUPLICATE_PLAYER,
                     tr!("{name} is in both {zone_name} and {other_zone}"),
                     presence.since,
                 ));
@@ -75,19 +82,20 @@ impl Census {
                     (item_name(*item, world), world.name(player), world.name(*other));
                 duplicates.push((
                     *item,
+                    DUPLICATE_ITEM,
                     tr!("{item_label} is duplicated: both {holder} and {other_holder} have it"),
                     presence.since,
                 ));
             }
         }
-        self.duplicated.extend(duplicates.iter().map(|(item, _, _)| *item));
+        self.duplicated.extend(duplicates.iter().map(|(item, ..)| *item));
         if !self.limit.mark_if_full(self.tracked.len() >= 4 * MAX_PLAYERS, record.at) {
             for item in items.iter().copied().chain([player_item(player)]) {
                 self.tracked.insert(item, record.id);
             }
             self.present.insert((player, zone), Presence { items: items.clone(), since: record.id });
         }
-        duplicates.into_iter().map(|(_, description, evidence)| (description, evidence)).collect()
+        duplicates.into_iter().map(|(_, kind, description, evidence)| (kind, description, evidence)).collect()
     }
 
     fn on_transfer(&mut self, zone: NodeId, item: ItemId, from: NodeId, to: NodeId) {
@@ -150,9 +158,11 @@ impl Check for UniquenessCheck {
         };
         match event {
             PlayerEvent::Entered { player, items } => {
-                for (description, since) in Rc::make_mut(&mut self.census).on_enter(record, *player, items, world) {
+                for (kind, description, since) in Rc::make_mut(&mut self.census).on_enter(record, *player, items, world)
+                {
                     violations.push(Violation {
                         check: Rc::from(NAME),
+                        kind,
                         at: record.at,
                         record: record.id,
                         node: record.node,
@@ -182,6 +192,7 @@ impl Check for UniquenessCheck {
             };
             violations.push(Violation {
                 check: Rc::from(NAME),
+                kind: LOST_LAST_COPY,
                 at: possible_loss.at,
                 record: possible_loss.id,
                 node: possible_loss.node,

@@ -6,7 +6,7 @@
 use std::rc::Rc;
 
 use crate::common::state_machine::Command;
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{CompactSort, MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::protocol::{Ballot, Instance, PaxosEvent};
@@ -18,6 +18,13 @@ const PROPERTY: &str = "Each instance chooses at most 1 value, that value was pr
 pub const MAX_INSTANCES: usize = 1_024;
 /// Number of proposals to retain per instance. The oldest are dropped first.
 pub const MAX_PROPOSALS: usize = 64;
+
+const CONFLICTING_PROPOSAL: ViolationKind = ViolationKind::new("conflicting-proposal");
+const ACCEPTED_BELOW_PROMISE: ViolationKind = ViolationKind::new("accepted-below-promise");
+const UNPROPOSED_VALUE: ViolationKind = ViolationKind::new("unproposed-value");
+const TWO_VALUES_CHOSEN: ViolationKind = ViolationKind::new("two-values-chosen");
+const WRONG_VALUE_LEARNED: ViolationKind = ViolationKind::new("wrong-value-learned");
+const UNCHOSEN_VALUE_LEARNED: ViolationKind = ViolationKind::new("unchosen-value-learned");
 
 #[derive(Clone, Debug)]
 struct Proposal {
@@ -50,8 +57,8 @@ struct PaxosCheck {
     reported: Vec<&'static str>,
 }
 
-/// A violation: the property's name, a description, and another record that is evidence for it.
-type Finding = (&'static str, String, RecordId);
+/// A violation: the property's name, the cause, a description, and another record that is evidence for it.
+type Finding = (&'static str, ViolationKind, String, RecordId);
 
 impl Cluster {
     fn decree(&mut self, instance: Instance) -> Option<&mut Decree> {
@@ -99,7 +106,7 @@ impl Cluster {
                 value.short_label(),
                 chosen.short_label()
             );
-            ("P2b", description, *evidence)
+            ("P2b",CONFLICTING_PROPOSAL,  description, *evidence)
         })
     }
 
@@ -119,7 +126,7 @@ impl Cluster {
                 "{node_name} accepted {} in instance {instance}, ballot {ballot}, after promising ballot {promised}",
                 value.short_label()
             );
-            findings.push(("P1a", description, *evidence));
+            findings.push(("P1a", ACCEPTED_BELOW_PROMISE, description, *evidence));
         }
         let majority = self.acceptor_count / 2 + 1;
         let Some(decree) = self.decree(instance) else { return };
@@ -128,7 +135,7 @@ impl Cluster {
         else {
             let description =
                 tr!("{node_name} accepted {} in instance {instance}, but no node proposed it", value.short_label());
-            return findings.push(("Nontriviality", description, record.id));
+            return findings.push(("Nontriviality", UNPROPOSED_VALUE, description, record.id));
         };
         let proposal = &mut decree.proposals[position];
         if !proposal.accepted_by.contains(&record.node) {
@@ -147,7 +154,7 @@ impl Cluster {
                         later.value.short_label(),
                         later.ballot
                     );
-                    findings.push(("P2b", description, later.record));
+                    findings.push(("P2b", CONFLICTING_PROPOSAL, description, later.record));
                 }
                 decree.chosen = Some((ballot, value.clone(), record.id));
             }
@@ -157,7 +164,7 @@ impl Cluster {
                     chosen.short_label(),
                     value.short_label()
                 );
-                findings.push(("Consistency", description, *evidence));
+                findings.push(("Consistency", TWO_VALUES_CHOSEN, description, *evidence));
             }
             Some(_) => {}
         }
@@ -172,14 +179,14 @@ impl Cluster {
                 let description = tr!(
                     "{node_name} learned {value} in instance {instance}, but {chosen} was chosen in ballot {ballot}"
                 );
-                Some(("Consistency", description, *evidence))
+                Some(("Consistency", WRONG_VALUE_LEARNED, description, *evidence))
             }
             None => {
                 let description = tr!(
                     "{node_name} learned {} in instance {instance}, but no majority of the acceptors accepted it",
                     value.short_label()
                 );
-                Some(("Learner safety", description, record.id))
+                Some(("Learner safety", UNCHOSEN_VALUE_LEARNED, description, record.id))
             }
         }
     }
@@ -213,7 +220,7 @@ impl Check for PaxosCheck {
                 findings.extend(cluster.on_learned(record, node_name, *instance, value))
             }
         }
-        for (property, description, other) in findings {
+        for (property, kind, description, other) in findings {
             if self.reported.contains(&property) {
                 continue;
             }
@@ -223,7 +230,7 @@ impl Check for PaxosCheck {
             evidence.dedup();
             let description = Rc::from(world.expand_names(&tr!("{property} is violated: {description}")));
             let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-            violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
+            violations.push(Violation { check, kind, at, record: record.id, node, told: description, evidence });
         }
     }
     fn weigh(&self, usage: &mut MemoryUsage) {

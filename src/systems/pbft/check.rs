@@ -9,7 +9,7 @@
 use std::rc::Rc;
 
 use crate::common::state_machine::Command;
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::protocol::{PbftEvent, Seq, View};
@@ -19,6 +19,9 @@ const PROPERTY: &str = "Correct replicas execute the same requests in the same o
     prepare different requests with the same view and sequence number.";
 /// Number of executions, and of prepares, to retain. The oldest are dropped.
 pub const MAX_RETAINED: usize = 1_024;
+
+const CONFLICTING_EXECUTION: ViolationKind = ViolationKind::new("conflicting-execution");
+const CONFLICTING_PREPARE: ViolationKind = ViolationKind::new("conflicting-prepare");
 
 /// The first observation at a key: the request, the replica and the record.
 type Observation = (Command, NodeId, RecordId);
@@ -73,11 +76,11 @@ impl Check for PbftCheck {
         let Some(node) = world.node(record.node).filter(|node| node.lies.is_none()) else { return };
         let cluster = self.clusters.or_default(node.template);
         let node_name = world.name(record.node);
-        let (property, earlier, description) = match event {
+        let (property, kind, earlier, description) = match event {
             PbftEvent::Executed { seq, value, honest: true } => {
                 let Some(earlier) = record_or_conflict(&mut cluster.executed, *seq, value, record) else { return };
                 let description = tr!("{node_name} executed {} at sequence number {seq}", value.short_label());
-                ("Safety", earlier, description)
+                ("Safety", CONFLICTING_EXECUTION, earlier, description)
             }
             PbftEvent::Prepared { view, seq, value, honest: true } => {
                 let Some(earlier) = record_or_conflict(&mut cluster.prepared, (*view, *seq), value, record) else {
@@ -85,7 +88,7 @@ impl Check for PbftCheck {
                 };
                 let description =
                     tr!("{node_name} prepared {} at sequence number {seq} in view {view}", value.short_label());
-                ("The prepare invariant", earlier, description)
+                ("The prepare invariant", CONFLICTING_PREPARE, earlier, description)
             }
             _ => return,
         };
@@ -98,7 +101,15 @@ impl Check for PbftCheck {
             tr!("{property} is violated: {description}, but {} has {} there", world.name(*other), value.short_label());
         let (check, description, at) = (Rc::from(NAME), Rc::from(world.expand_names(&description)), record.at);
         let evidence = vec![*other_record, record.id];
-        violations.push(Violation { check, at, record: record.id, node: record.node, told: description, evidence });
+        violations.push(Violation {
+            check,
+            kind,
+            at,
+            record: record.id,
+            node: record.node,
+            told: description,
+            evidence,
+        });
     }
     fn weigh(&self, usage: &mut MemoryUsage) {
         for cluster in self.clusters.values() {

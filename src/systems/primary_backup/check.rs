@@ -3,7 +3,9 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
 /// The check's name in documents.
@@ -12,6 +14,9 @@ const PROPERTY: &str =
     "At most 1 primary serves at a time, and a new primary has every write that was acknowledged earlier.";
 /// The maximum number of keys tracked. Writes to more keys make the verdict inconclusive.
 pub const MAX_KEYS: usize = 65_536;
+
+const LOST_WRITE: ViolationKind = ViolationKind::new("lost-write");
+const SPLIT_BRAIN: ViolationKind = ViolationKind::new("split-brain");
 
 /// The last acknowledged write to a key. Its log position is a (view, sequence number) pair.
 #[derive(Clone, Copy, Debug)]
@@ -53,7 +58,7 @@ impl PrimaryCheck {
                 "durability: {node_name} became primary of view {view} without acknowledged write {position} of view {write_view} \
                     (key {key})"
             );
-            new_violation(record, description, vec![last.record, record.id])
+            new_violation(LOST_WRITE, record, description, vec![last.record, record.id])
         });
         if self.latest_view.is_none_or(|(latest_view, _, _)| latest_view < view) {
             self.latest_view = Some((view, record.node, record.id));
@@ -92,13 +97,13 @@ impl PrimaryCheck {
         let description = tr!(
             "split brain: {node_name} replied as primary of view {view} after {other} began serving view {latest_view}"
         );
-        Some(new_violation(record, description, vec![serving_record, record.id]))
+        Some(new_violation(SPLIT_BRAIN, record, description, vec![serving_record, record.id]))
     }
 }
 
-fn new_violation(record: &Record, description: String, evidence: Vec<RecordId>) -> Violation {
+fn new_violation(kind: ViolationKind, record: &Record, description: String, evidence: Vec<RecordId>) -> Violation {
     let (at, node) = (record.at, record.node);
-    Violation { check: Rc::from(NAME), at, record: record.id, node, told: Rc::from(description), evidence }
+    Violation { check: Rc::from(NAME), kind, at, record: record.id, node, told: Rc::from(description), evidence }
 }
 
 impl Check for PrimaryCheck {

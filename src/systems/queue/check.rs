@@ -5,11 +5,14 @@ use std::rc::Rc;
 
 use crate::common::check_support::evict_older_half;
 use crate::model::{
-    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, World,
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, ViolationKind, World,
 };
 use crate::sim::{ItemId, MemoryUsage, RecordId, SortedMap, Time, format_time};
 
 use super::protocol::{Message as QueueMessage, label};
+
+const LOST_JOB: ViolationKind = ViolationKind::new("lost-job");
+const DUPLICATE_EFFECT: ViolationKind = ViolationKind::new("duplicate-effect");
 
 /// The maximum number of accepted messages that are tracked. Beyond it, the check is inconclusive.
 const MAX_AT_RISK: usize = 8_192;
@@ -107,6 +110,7 @@ impl Check for AtLeastOnce {
             );
             violations.push(Violation {
                 check: Rc::from(AT_LEAST_ONCE_NAME),
+                kind: LOST_JOB,
                 at: loss_event.at,
                 record: loss_event.id,
                 node: loss_event.node,
@@ -156,6 +160,7 @@ impl Check for AtMostOnce {
             tr!("{} took effect at {} a second time", world.expand_names(&label(item)), world.name(record.node));
         violations.push(Violation {
             check: Rc::from(AT_MOST_ONCE_NAME),
+            kind: DUPLICATE_EFFECT,
             at: record.at,
             record: record.id,
             node: record.node,

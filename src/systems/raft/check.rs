@@ -8,7 +8,7 @@ use std::hash::Hasher;
 use std::num::NonZeroU64;
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
 use crate::sim::{CompactSort, Digest, MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::run_length::RunLengthVec;
@@ -18,6 +18,13 @@ const PROPERTY: &str =
     "Election Safety, Leader Append-Only, Log Matching, Leader Completeness and State Machine Safety hold.";
 /// Number of log entries, committed entries and terms to retain. Older ones are not checked.
 pub const MAX_RETAINED: usize = 256;
+
+const ELECTION_SAFETY: ViolationKind = ViolationKind::new("election-safety");
+const LEADER_COMPLETENESS: ViolationKind = ViolationKind::new("leader-completeness");
+const DECREASING_TERM: ViolationKind = ViolationKind::new("decreasing-term");
+const LOG_MATCHING: ViolationKind = ViolationKind::new("log-matching");
+const LEADER_APPEND_ONLY: ViolationKind = ViolationKind::new("leader-append-only");
+const STATE_MACHINE_SAFETY: ViolationKind = ViolationKind::new("state-machine-safety");
 
 #[derive(Clone, Copy, Debug)]
 struct MirroredEntry {
@@ -178,8 +185,8 @@ struct CheckContext<'a> {
     world: &'a World,
 }
 
-/// A violation: the property's name, a description, and another record that is evidence for it.
-type Finding = (&'static str, String, RecordId);
+/// A violation: the property's name, the cause, a description, and another record that is evidence for it.
+type Finding = (&'static str, ViolationKind, String, RecordId);
 
 fn extend_hash(prefix_hash: u64, stamp: (u64, u64)) -> u64 {
     let mut digest = Digest::default();
@@ -203,7 +210,7 @@ impl Cluster {
         match self.leaders.get(&term) {
             Some((other, record)) if *other != node => {
                 let description = tr!("{} and {} were both elected in term {term}", name(*other), name(node));
-                findings.push(("Election Safety", description, *record));
+                findings.push(("Election Safety", ELECTION_SAFETY, description, *record));
             }
             _ => Rc::make_mut(&mut self.leaders).insert(term, (node, cx.record.id)),
         }
@@ -243,7 +250,7 @@ impl Cluster {
             cx.world.name(leader),
             missing.commit_term
         );
-        findings.push(("Leader Completeness", description, missing.record));
+        findings.push(("Leader Completeness", LEADER_COMPLETENESS, description, missing.record));
     }
 
     /// Log Matching: two logs with an entry of the same index and term are the same up to it.
@@ -257,7 +264,7 @@ impl Cluster {
             if stamp.0 < term {
                 let description =
                     tr!("{} has entry {index} of term {} after an entry of term {term}", cx.world.name(node), stamp.0);
-                findings.push(("Log Matching", description, cx.record.id));
+                findings.push(("Log Matching", DECREASING_TERM, description, cx.record.id));
             }
             term = stamp.0;
             let key = (index, stamp.0);
@@ -271,7 +278,7 @@ impl Cluster {
                         cx.world.name(node),
                         stamp.0
                     );
-                    findings.push(("Log Matching", description, observation.record));
+                    findings.push(("Log Matching", LOG_MATCHING, description, observation.record));
                 }
                 (None, Some(prefix_hash)) => {
                     self.entries.insert(key, Observation { prefix_hash, node, record: cx.record.id, commit_term: 0 });
@@ -310,7 +317,7 @@ impl Cluster {
         if log.leader_term == Some(term) && index <= log.last_index() {
             let name = cx.world.name(cx.record.node);
             let description = tr!("{name}, the leader of term {term}, overwrote its own log from index {index}");
-            findings.push(("Leader Append-Only", description, cx.record.id));
+            findings.push(("Leader Append-Only", LEADER_APPEND_ONLY, description, cx.record.id));
         }
         self.write_entries(cx, index, stamps, findings);
     }
@@ -377,7 +384,7 @@ impl Cluster {
             cx.world.name(observation.node),
             cx.world.name(cx.record.node),
         );
-        findings.push(("State Machine Safety", description, observation.record));
+        findings.push(("State Machine Safety", STATE_MACHINE_SAFETY, description, observation.record));
     }
 }
 
@@ -409,7 +416,7 @@ impl Check for RaftCheck {
             Event::Applied { index, term } => cluster.on_applied(&cx, *index, *term, &mut findings),
             _ => {}
         }
-        for (property, description, other) in findings {
+        for (property, kind, description, other) in findings {
             if self.reported.contains(&property) {
                 continue;
             }
@@ -419,7 +426,7 @@ impl Check for RaftCheck {
             evidence.dedup();
             let description = Rc::from(tr!("{property} is violated: {description}"));
             let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-            violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
+            violations.push(Violation { check, kind, at, record: record.id, node, told: description, evidence });
         }
     }
     fn weigh(&self, usage: &mut MemoryUsage) {

@@ -6,7 +6,9 @@
 use std::rc::Rc;
 
 use crate::common::check_support::{has_fault, is_disruption_or_loss};
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time};
 
 use super::protocol::{SagaEvent, SagaId};
@@ -20,6 +22,14 @@ pub const MAX_TRACKED: usize = 512;
 pub const ENDED_WITHIN: Micros = Micros::secs(20);
 /// The interval between checks for overdue sagas.
 const CHECK_INTERVAL: Micros = Micros::secs(1);
+
+const REPEATED_STEP: ViolationKind = ViolationKind::new("repeated-step");
+const REPEATED_COMPENSATION: ViolationKind = ViolationKind::new("repeated-compensation");
+const COMPENSATION_OUT_OF_ORDER: ViolationKind = ViolationKind::new("compensation-out-of-order");
+const MISSING_STEP: ViolationKind = ViolationKind::new("missing-step");
+const MISSING_COMPENSATION: ViolationKind = ViolationKind::new("missing-compensation");
+const UNBALANCED_SAGA: ViolationKind = ViolationKind::new("unbalanced-saga");
+const UNFINISHED_SAGA: ViolationKind = ViolationKind::new("unfinished-saga");
 
 /// The observed state of a saga.
 #[derive(Clone, Debug)]
@@ -97,7 +107,7 @@ impl SagaCheck {
                 let is_repeat = observed.committed.contains(&node) || observed.compensated.contains(&node);
                 observed.committed.push(node);
                 observed.net_change += change;
-                is_repeat.then(|| tr!("{node_name} executes its step of {saga} twice"))
+                is_repeat.then(|| (REPEATED_STEP, tr!("{node_name} executes its step of {saga} twice")))
             }
             SagaEvent::Undid { change, .. } => {
                 observed.net_change += change;
@@ -107,44 +117,54 @@ impl SagaCheck {
                 let is_repeat = observed.compensated.contains(&node);
                 observed.compensated.push(node);
                 match last {
-                    _ if is_repeat => {
-                        Some(tr!("{node_name} compensates its step of {saga} twice, applying {change:+} again"))
-                    }
-                    Some(last) if last != node => {
-                        Some(tr!("{node_name} compensates {saga} before the later step at {}", world.name(last)))
-                    }
+                    _ if is_repeat => Some((
+                        REPEATED_COMPENSATION,
+                        tr!("{node_name} compensates its step of {saga} twice, applying {change:+} again"),
+                    )),
+                    Some(last) if last != node => Some((
+                        COMPENSATION_OUT_OF_ORDER,
+                        tr!("{node_name} compensates {saga} before the later step at {}", world.name(last)),
+                    )),
                     _ => None,
                 }
             }
             SagaEvent::Ended { whole: completed, .. } => {
                 observed.ended = true;
                 match completed {
-                    true if observed.committed.len() != observed.steps as usize => Some(tr!(
-                        "{saga} completes with only {} of {} steps done",
-                        observed.committed.len(),
-                        observed.steps
+                    true if observed.committed.len() != observed.steps as usize => Some((
+                        MISSING_STEP,
+                        tr!("{saga} completes with only {} of {} steps done", observed.committed.len(), observed.steps),
                     )),
-                    false if !observed.committed.is_empty() => {
-                        Some(tr!("{saga} ends with the step at {} not compensated", world.name(observed.committed[0])))
-                    }
-                    _ if observed.net_change != 0 => {
-                        Some(tr!("money: {saga} changes the total balance by {}", observed.net_change))
-                    }
+                    false if !observed.committed.is_empty() => Some((
+                        MISSING_COMPENSATION,
+                        tr!("{saga} ends with the step at {} not compensated", world.name(observed.committed[0])),
+                    )),
+                    _ if observed.net_change != 0 => Some((
+                        UNBALANCED_SAGA,
+                        tr!("money: {saga} changes the total balance by {}", observed.net_change),
+                    )),
                     _ => None,
                 }
             }
             _ => None,
         };
-        let description = problem.filter(|_| !observed.reported)?;
+        let (kind, description) = problem.filter(|_| !observed.reported)?;
         observed.reported = true;
-        Some(violation(record.at, record.id, node, &world.expand_names(&description), observed))
+        Some(violation(kind, record.at, record.id, node, &world.expand_names(&description), observed))
     }
 }
 
-fn violation(at: Time, record: RecordId, node: NodeId, description: &str, observed: &ObservedSaga) -> Violation {
+fn violation(
+    kind: ViolationKind,
+    at: Time,
+    record: RecordId,
+    node: NodeId,
+    description: &str,
+    observed: &ObservedSaga,
+) -> Violation {
     let mut evidence = vec![observed.record, record];
     evidence.dedup();
-    Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(description), evidence }
+    Violation { check: Rc::from(NAME), kind, at, record, node, told: Rc::from(description), evidence }
 }
 
 impl Check for SagaCheck {
@@ -199,6 +219,7 @@ impl Check for SagaCheck {
                 progress.1
             );
             violations.push(violation(
+                UNFINISHED_SAGA,
                 now,
                 observed.record,
                 saga.coordinator,

@@ -2,7 +2,9 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
+};
 use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
 use super::callers::call_name;
@@ -16,6 +18,9 @@ pub const RELEASE_DEADLINE: Micros = Micros::secs(25);
 const CHECK_INTERVAL: Micros = Micros::secs(1);
 /// The maximum number of circuits tracked, and of ended calls. Beyond it, the check is inconclusive.
 pub const MAX_TRACKED: usize = 65_536;
+
+const SHARED_CIRCUIT: ViolationKind = ViolationKind::new("shared-circuit");
+const LEAKED_CIRCUIT: ViolationKind = ViolationKind::new("leaked-circuit");
 
 /// One end of a circuit: the exchange, its peer and the circuit identification code.
 type CircuitEnd = (NodeId, NodeId, u32);
@@ -53,7 +58,15 @@ impl CircuitCheck {
         );
         let evidence = vec![other.record, record.id];
         let (at, record, node) = (record.at, record.id, record.node);
-        Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(description), evidence })
+        Some(Violation {
+            check: Rc::from(NAME),
+            kind: SHARED_CIRCUIT,
+            at,
+            record,
+            node,
+            told: Rc::from(description),
+            evidence,
+        })
     }
 
     fn record_seizure(&mut self, at: Time, end: CircuitEnd, seizure: Seizure) {
@@ -138,7 +151,15 @@ impl Check for CircuitCheck {
             );
             let evidence = vec![seizure.record, end_record];
             let (check, description) = (Rc::from(NAME), Rc::from(description));
-            violations.push(Violation { check, at: now, record: end_record, node: *node, told: description, evidence });
+            violations.push(Violation {
+                check,
+                kind: LEAKED_CIRCUIT,
+                at: now,
+                record: end_record,
+                node: *node,
+                told: description,
+                evidence,
+            });
         }
         // Report each leaked circuit once.
         self.seizures.retain(|end, _| !reported.contains(end));

@@ -16,7 +16,7 @@ use std::rc::Rc;
 
 use crate::common::check_support::{has_fault, is_disruption_or_loss};
 use crate::model::{
-    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, World,
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, ViolationKind, World,
 };
 use crate::sim::{CompactSort, MemoryUsage, Micros, NodeId, RC_HEADER_BYTES, RecordId, SortedMap, Time};
 
@@ -32,6 +32,15 @@ pub const MAX_TRACKED: usize = 512;
 pub const DECIDED_WITHIN: Micros = Micros::secs(30);
 /// The interval between checks of AC5.
 const CHECK_INTERVAL: Micros = Micros::secs(1);
+
+const DECISION_REVERSED: ViolationKind = ViolationKind::new("decision-reversed");
+const REPEATED_COMMIT: ViolationKind = ViolationKind::new("repeated-commit");
+const DECISIONS_DIFFER: ViolationKind = ViolationKind::new("decisions-differ");
+const COMMIT_WITHOUT_VOTES: ViolationKind = ViolationKind::new("commit-without-votes");
+const NEEDLESS_ABORT: ViolationKind = ViolationKind::new("needless-abort");
+const UNAPPLIED_COMMIT: ViolationKind = ViolationKind::new("unapplied-commit");
+const UNBALANCED_TRANSACTION: ViolationKind = ViolationKind::new("unbalanced-transaction");
+const UNDECIDED_TRANSACTION: ViolationKind = ViolationKind::new("undecided-transaction");
 
 /// A decision of one process.
 #[derive(Clone, Copy, Debug)]
@@ -110,15 +119,15 @@ impl AtomicCommitCheck {
                 if observed.decision_of(record.node).is_none() {
                     observed.decisions.push(decision);
                 }
-                violations.extend(
-                    problem.map(|description| violation(record.at, record.id, record.node, &description, observed)),
-                );
+                violations.extend(problem.map(|(kind, description)| {
+                    violation(kind, record.at, record.id, record.node, &description, observed)
+                }));
             }
             Step::Ended => {
                 let problem = check_conservation(observed, event.tx, world);
-                violations.extend(
-                    problem.map(|description| violation(record.at, record.id, record.node, &description, observed)),
-                );
+                violations.extend(problem.map(|(kind, description)| {
+                    violation(kind, record.at, record.id, record.node, &description, observed)
+                }));
             }
             _ => {}
         }
@@ -155,55 +164,78 @@ fn check_decision(
     tx: TxId,
     last_fault: Time,
     world: &World,
-) -> Option<String> {
+) -> Option<(ViolationKind, String)> {
     let Decision { node, commit, change, .. } = decision;
     let (node_name, tx_name, decision_text) =
         (world.name(node), world.expand_names(&tx.to_string()), decision_name(commit));
     if let Some(earlier) = observed.decision_of(node) {
         if earlier.commit != commit {
-            return Some(tr!(
-                "AC2: {node_name} decides {} on {tx_name}, then changes to {decision_text}",
-                decision_name(earlier.commit)
+            return Some((
+                DECISION_REVERSED,
+                tr!(
+                    "AC2: {node_name} decides {} on {tx_name}, then changes to {decision_text}",
+                    decision_name(earlier.commit)
+                ),
             ));
         }
         if commit && change != 0 {
-            return Some(tr!("money: {node_name} commits {tx_name} twice, applying a change of {change} again"));
+            return Some((
+                REPEATED_COMMIT,
+                tr!("money: {node_name} commits {tx_name} twice, applying a change of {change} again"),
+            ));
         }
     }
     if let Some(other) = observed.decisions.iter().find(|other| other.commit != commit) {
         let (other_name, other_decision) = (world.name(other.node), decision_name(other.commit));
-        return Some(tr!(
-            "AC1: {node_name} decides {decision_text} on {tx_name}, but {other_name} has decided {other_decision}"
+        return Some((
+            DECISIONS_DIFFER,
+            tr!("AC1: {node_name} decides {decision_text} on {tx_name}, but {other_name} has decided {other_decision}"),
         ));
     }
     let has_voted_yes = |node: &NodeId| observed.yes_votes.iter().any(|(id, _)| id == node);
     if commit && let Some(other) = observed.participants.iter().find(|node| !has_voted_yes(node)) {
-        return Some(tr!("AC3: {node_name} decides Commit on {tx_name}, but {} has not voted Yes", world.name(*other)));
+        return Some((
+            COMMIT_WITHOUT_VOTES,
+            tr!("AC3: {node_name} decides Commit on {tx_name}, but {} has not voted Yes", world.name(*other)),
+        ));
     }
     let all_votes_received = observed.participants.iter().all(|node| observed.votes_received.contains(node));
     if !commit && node == tx.coordinator && all_votes_received && last_fault <= observed.started_at && !has_fault(world)
     {
-        return Some(tr!("AC4: {node_name} aborts {tx_name}, although all votes were Yes and nothing failed"));
+        return Some((
+            NEEDLESS_ABORT,
+            tr!("AC4: {node_name} aborts {tx_name}, although all votes were Yes and nothing failed"),
+        ));
     }
     None
 }
 
 /// Checks that a fully acknowledged transaction conserved money, and describes any violation.
-fn check_conservation(observed: &ObservedTx, tx: TxId, world: &World) -> Option<String> {
+fn check_conservation(observed: &ObservedTx, tx: TxId, world: &World) -> Option<(ViolationKind, String)> {
     let commit = observed.decision_of(tx.coordinator).is_some_and(|decision| decision.commit);
     let tx_name = world.expand_names(&tx.to_string());
     let committers = observed.participants.iter().filter(|_| commit);
     if let Some(other) = committers.clone().find(|node| observed.decision_of(**node).is_none()) {
         let other = world.name(*other);
-        return Some(tr!("money: {other} acknowledged the commit of {tx_name} without applying its change"));
+        return Some((
+            UNAPPLIED_COMMIT,
+            tr!("money: {other} acknowledged the commit of {tx_name} without applying its change"),
+        ));
     }
     let sum: i64 = committers.filter_map(|node| observed.decision_of(*node)).map(|decision| decision.change).sum();
-    (sum != 0).then(|| tr!("money: {tx_name} changes the total balance by {sum}"))
+    (sum != 0).then(|| (UNBALANCED_TRANSACTION, tr!("money: {tx_name} changes the total balance by {sum}")))
 }
 
-fn violation(at: Time, record: RecordId, node: NodeId, description: &str, observed: &ObservedTx) -> Violation {
+fn violation(
+    kind: ViolationKind,
+    at: Time,
+    record: RecordId,
+    node: NodeId,
+    description: &str,
+    observed: &ObservedTx,
+) -> Violation {
     let (check, description) = (Rc::from(NAME), Rc::from(description));
-    Violation { check, at, record, node, told: description, evidence: observed.evidence(record) }
+    Violation { check, kind, at, record, node, told: description, evidence: observed.evidence(record) }
 }
 
 /// Returns whether a transaction can finish: all its nodes exist and are linked to the coordinator.
@@ -265,7 +297,14 @@ impl Check for AtomicCommitCheck {
             let (node_name, tx_name) = (world.name(node), world.expand_names(&tx.to_string()));
             let description =
                 tr!("AC5: {node_name} has not decided {tx_name} within {DECIDED_WITHIN} after the last failure");
-            violations.push(violation(world.now(), observed.record, node, &description, observed));
+            violations.push(violation(
+                UNDECIDED_TRANSACTION,
+                world.now(),
+                observed.record,
+                node,
+                &description,
+                observed,
+            ));
         }
     }
     fn doubt(&self) -> Option<Inconclusive> {

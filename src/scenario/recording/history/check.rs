@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::check::linear::{self, EventType, Model, Value, Values};
 use crate::scenario::problem::excerpt;
 use crate::scenario::recording::problem_at_line;
-use crate::scenario::{Problem, Tree};
+use crate::scenario::{Problem, ProblemKind, Tree};
 
 use super::{Event, History};
 
@@ -47,7 +47,8 @@ impl History {
         let (initial, assumption) = self.initial_value(model, initial, inferred);
         let mut history = linear::History::new(model);
         for event in self.events.iter().filter(|event| event.is_client()) {
-            push_event(&mut history, event, model).map_err(|message| problem_at_line(event.line, message))?;
+            push_event(&mut history, event, model)
+                .map_err(|message| problem_at_line(ProblemKind::InvalidOperation, event.line, message))?;
         }
         if !self.events.iter().any(|event| event.is_client() && event.kind == EventType::Ok) {
             return Ok(CheckOutcome::NotChecked(
@@ -58,7 +59,7 @@ impl History {
         let operations = history.len();
         let verdict = initial
             .and_then(|initial| history.check(initial, should_continue))
-            .map_err(|message| Problem::new("", message))?;
+            .map_err(|message| Problem::of(ProblemKind::InvalidValue, "", message))?;
         Ok(CheckOutcome::Decided { model, assumption, operations, verdict })
     }
 

@@ -9,7 +9,7 @@ use crate::model::OpValue;
 use crate::scenario::limits::MAX_PROCESS_NAME_CHARS;
 use crate::scenario::recording::pluralize;
 use crate::scenario::recording::replay::{Capacity, Lane, Replay, sanitize, script_text, unique_name};
-use crate::scenario::{CheckRule, Problem, Property, StoredVerdict, Tree};
+use crate::scenario::{CheckRule, Problem, ProblemKind, Property, StoredVerdict, Tree};
 use crate::sim::{MAX_DURATION, Micros, Time};
 use crate::systems::recorded::process::{CallOutcome, Operation, ScriptEvent};
 
@@ -62,13 +62,15 @@ impl History {
         replay.summary = self.summary();
         replay.check = Some(stored_verdict(outcome, evidence));
         replay.warnings = self.warnings.clone();
-        replay.warnings.extend(self.ordering_warning().map(|message| Problem::new("", message)));
+        replay
+            .warnings
+            .extend(self.ordering_warning().map(|message| Problem::of(ProblemKind::InconsistentClock, "", message)));
         if drawn.len() < layout.items.len() {
             let line = |item: usize| self.events[layout.items[item].event].line;
             let (first, last) = (line(drawn.start), line(drawn.end - 1));
             let message = format!("Only lines {first} to {last} are drawn; the verdict is on the whole file.");
             replay.summary += &format!(" {message}");
-            replay.warnings.insert(0, Problem::new("", message));
+            replay.warnings.insert(0, Problem::of(ProblemKind::Truncated, "", message));
         }
         replay.simplifications = vec![
             (

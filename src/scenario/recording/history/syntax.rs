@@ -7,7 +7,7 @@ use crate::check::linear::{EventType, Model};
 use crate::scenario::recording::edn::EdnParser;
 use crate::scenario::recording::{LineCounter, pluralize, problem_at_line};
 use crate::scenario::tree::json;
-use crate::scenario::{Problem, Tree, is_invisible};
+use crate::scenario::{Problem, ProblemKind, Tree, is_invisible};
 
 use super::{Event, NEMESIS};
 
@@ -82,14 +82,15 @@ impl HistoryParser {
         loop {
             let skipped = edn.skip();
             let line = lines.line_of(edn.rest());
-            let invalid = |cause: &str| problem_at_line(line, format!("invalid EDN: {cause}"));
+            let invalid = |cause: &str| problem_at_line(ProblemKind::Syntax, line, format!("invalid EDN: {cause}"));
             skipped.map_err(invalid)?;
             if edn.eat("[") || edn.eat("(") {
                 open_lists += 1;
             } else if open_lists > 0 && (edn.eat("]") || edn.eat(")")) {
                 open_lists -= 1;
             } else if let Some(map) = edn.next().map_err(invalid)? {
-                self.push(map, line).map_err(|message| problem_at_line(line, message))?;
+                self.push(map, line)
+                    .map_err(|message| problem_at_line(ProblemKind::InvalidOperation, line, message))?;
             } else {
                 return if open_lists == 0 { Ok(()) } else { Err(invalid(UNCLOSED_LIST)) };
             }
@@ -109,14 +110,19 @@ impl HistoryParser {
                 return if open_lists == 0 {
                     Ok(())
                 } else {
-                    Err(problem_at_line(line, format!("invalid JSON: {UNCLOSED_LIST}")))
+                    Err(problem_at_line(ProblemKind::Syntax, line, format!("invalid JSON: {UNCLOSED_LIST}")))
                 };
             } else {
                 let (object, after) = rest.split_at(json_length(rest).unwrap_or(rest.len()));
                 let object = json::parse_located(object.trim_end()).map_err(|error| {
-                    problem_at_line(line + error.line as u32 - 1, format!("invalid JSON: {}", error.cause))
+                    problem_at_line(
+                        ProblemKind::Syntax,
+                        line + error.line as u32 - 1,
+                        format!("invalid JSON: {}", error.cause),
+                    )
                 })?;
-                self.push(object, line).map_err(|message| problem_at_line(line, message))?;
+                self.push(object, line)
+                    .map_err(|message| problem_at_line(ProblemKind::InvalidOperation, line, message))?;
                 rest = after;
             }
         }
@@ -138,18 +144,19 @@ impl HistoryParser {
                 let continuation = following.split_inclusive('\n').take_while(|line| Row::parse(line).is_none());
                 let value_end = start.len() - following.len() + continuation.map(str::len).sum::<usize>();
                 let parsed = self.parse_row(&row, &start[value_start..value_end], line);
-                let (event, length) = parsed.map_err(|message| problem_at_line(line, message))?;
+                let (event, length) =
+                    parsed.map_err(|message| problem_at_line(ProblemKind::InvalidOperation, line, message))?;
                 self.events.push(event);
                 unread = split_line(&start[value_start + length..]).1;
             } else if let Some(message) = Row::diagnose(text) {
-                return Err(problem_at_line(line, message));
+                return Err(problem_at_line(ProblemKind::InvalidOperation, line, message));
             } else if !is_log && !text.is_empty() && !text.trim_start().starts_with(['#', ';']) {
                 skipped.push(line);
             }
         }
         if let Some(first) = skipped.first() {
             let message = format!("skipped {} without an operation, starting here", pluralize(skipped.len(), "line"));
-            self.warnings.push(problem_at_line(*first, message));
+            self.warnings.push(problem_at_line(ProblemKind::Skipped, *first, message));
         }
         Ok(())
     }

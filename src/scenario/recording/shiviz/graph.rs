@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::scenario::Problem;
+use crate::scenario::{Problem, ProblemKind};
 
 use super::{Event, warn};
 
@@ -25,7 +25,12 @@ impl<'a> CausalGraph<'a> {
             let first = *by_sequence.entry((event.host, event.sequence())).or_insert(index);
             if first != index {
                 let (host, sequence, line) = (&hosts[event.host], event.sequence(), events[first].line);
-                warn(warnings, event, format!("skipped: event {sequence} of {host} is already on line {line}"));
+                warn(
+                    ProblemKind::Duplicate,
+                    warnings,
+                    event,
+                    format!("skipped: event {sequence} of {host} is already on line {line}"),
+                );
             }
         }
 
@@ -39,6 +44,7 @@ impl<'a> CausalGraph<'a> {
             let (host, expected) = (&hosts[event.host], previous_entry(event.host) + 1);
             if event.sequence() > expected {
                 warn(
+                    ProblemKind::InconsistentClock,
                     warnings,
                     event,
                     format!("this is event {} of {host}, but its event {expected} is missing", event.sequence()),
@@ -53,6 +59,7 @@ impl<'a> CausalGraph<'a> {
                     Some(sender) if events[*sender].clock_entry(event.host) >= event.sequence() => {
                         let line = events[*sender].line;
                         warn(
+                            ProblemKind::InconsistentClock,
                             warnings,
                             event,
                             format!("no message is drawn: {cause} on line {line}, which has seen this event"),
@@ -60,7 +67,12 @@ impl<'a> CausalGraph<'a> {
                     }
                     Some(sender) => causes.push(*sender),
                     None if missing.insert((*other, *sequence)) => {
-                        warn(warnings, event, format!("no message is drawn: {cause}, which is not in the log"));
+                        warn(
+                            ProblemKind::InconsistentClock,
+                            warnings,
+                            event,
+                            format!("no message is drawn: {cause}, which is not in the log"),
+                        );
                     }
                     None => {}
                 }
@@ -92,7 +104,12 @@ impl<'a> CausalGraph<'a> {
             }
             if in_degree[event] > 0 {
                 self.senders[event].retain(|sender| self.depth[*sender] > 0);
-                warn(warnings, &self.events[event], "no message is drawn: the clocks form a cycle".to_owned());
+                warn(
+                    ProblemKind::InconsistentClock,
+                    warnings,
+                    &self.events[event],
+                    "no message is drawn: the clocks form a cycle".to_owned(),
+                );
             }
             let causes = self.senders[event].iter().chain(&previous[event]);
             self.depth[event] = 1 + causes.map(|cause| self.depth[*cause]).max().unwrap_or(0);

@@ -7,7 +7,7 @@ use regex_lite::{Regex, RegexBuilder};
 
 use crate::scenario::problem::excerpt;
 use crate::scenario::recording::{LineCounter, pluralize, problem_at_line};
-use crate::scenario::{Problem, Tree};
+use crate::scenario::{Problem, ProblemKind, Tree};
 
 use super::Event;
 
@@ -80,7 +80,7 @@ pub fn parse(text: &str) -> Result<Log, Problem> {
         } else {
             "no line has a host and its clock"
         };
-        return Err(problem_at_line(1, message));
+        return Err(problem_at_line(ProblemKind::Empty, 1, message));
     }
     Ok(Log { hosts: parser.hosts, blocks, warnings: parser.warnings })
 }
@@ -124,7 +124,9 @@ fn compile(source: &str, whole_line: bool, line: u32) -> Result<Regex, Problem> 
     }
     let translated = if whole_line { format!("^(?:{translated})$") } else { translated };
     let regex = RegexBuilder::new(&translated).multi_line(true).build();
-    regex.map_err(|error| problem_at_line(line, tr!("cannot use this ShiViz parser expression: {error}")))
+    regex.map_err(|error| {
+        problem_at_line(ProblemKind::Syntax, line, tr!("cannot use this ShiViz parser expression: {error}"))
+    })
 }
 
 #[derive(Default)]
@@ -155,6 +157,7 @@ impl Parser {
             let group = |name: &str| captures.name(name).map_or("", |capture| capture.as_str().trim());
             let clock = parse_clock(clock.as_str()).ok_or_else(|| {
                 problem_at_line(
+                    ProblemKind::Syntax,
                     line,
                     tr!("expected a vector clock such as {{\"a\": 1}}, found {}", excerpt(clock.as_str())),
                 )
@@ -165,6 +168,7 @@ impl Parser {
         if let Some(first) = unmatched.first() {
             let skipped = pluralize(unmatched.len(), "line");
             self.warnings.push(problem_at_line(
+                ProblemKind::Skipped,
                 *first,
                 tr!("skipped {skipped} with a clock that the parser expression does not match"),
             ));
@@ -212,6 +216,7 @@ impl Parser {
             });
             if clock_line.is_none() && is_malformed_clock(text) {
                 return Err(problem_at_line(
+                    ProblemKind::Syntax,
                     *line,
                     "this vector clock is not a JSON object of counts; the file may be cut short",
                 ));
@@ -256,7 +261,11 @@ impl Parser {
 }
 
 fn missing_own_entry(line: u32, host: &str) -> Problem {
-    problem_at_line(line, tr!("the clock of {} does not count its own events", excerpt(host)))
+    problem_at_line(
+        ProblemKind::InconsistentClock,
+        line,
+        tr!("the clock of {} does not count its own events", excerpt(host)),
+    )
 }
 
 /// Returns whether a line starts like `host {"host": 1` but has no valid clock.
