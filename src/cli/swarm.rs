@@ -131,8 +131,10 @@ fn run_case(case: &Case, first_seed: u64, seeds: u32) -> Result<Outcome, CliErro
     Ok(outcome)
 }
 
+/// Matches `breaks` with the check's name or the violation's kind. Released suites may quote the message instead.
 fn matches_expected(violation: &Violation, expected_violation: &str) -> bool {
-    &*violation.check == expected_violation || violation.told.contains(expected_violation)
+    [&*violation.check, violation.kind.name()].contains(&expected_violation)
+        || violation.told.contains(expected_violation)
 }
 
 /// Runs one seed up to the expected violation or, if none is expected, up to any violation.

@@ -211,7 +211,9 @@ mod tests {
             (b"\xff\xfea\0b", "UTF-16"),
             (b"\xc3\xa9\nx\n\xff", "line 3: this is not text in UTF-8"),
         ] {
-            assert!(decode(bytes.to_vec()).expect_err(expected).to_string().contains(expected), "{expected}");
+            let problem = decode(bytes.to_vec()).expect_err(expected);
+            assert_eq!(problem.kind, ProblemKind::NotText);
+            assert!(problem.to_string().contains(expected), "{expected}");
         }
     }
 

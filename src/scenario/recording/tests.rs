@@ -164,12 +164,18 @@ fn other_formats_are_not_read_as_recordings() {
 #[test]
 fn errors_include_the_line() {
     let error_of = |text: &str| match recording(text) {
-        Some(Err(problems)) => problems[0].to_string(),
+        Some(Err(problems)) => (problems[0].kind, problems[0].at.clone()),
         other => panic!("{text}: {other:?}"),
     };
-    assert!(error_of("{:process 0 :type :invoke :f :read}\n{:process 0 :type").starts_with("line 2: "));
-    assert!(error_of("{\"process\": 0, \"type\": \"invoke\"}\n{\"process\"").starts_with("line 2: "));
-    assert!(error_of("a {\"b\": 1}\nstarts\n").contains("does not count its own events"));
+    assert_eq!(
+        error_of("{:process 0 :type :invoke :f :read}\n{:process 0 :type"),
+        (ProblemKind::Syntax, "line 2".to_owned())
+    );
+    assert_eq!(
+        error_of("{\"process\": 0, \"type\": \"invoke\"}\n{\"process\""),
+        (ProblemKind::Syntax, "line 2".to_owned())
+    );
+    assert_eq!(error_of("a {\"b\": 1}\nstarts\n"), (ProblemKind::InconsistentClock, "line 1".to_owned()));
 }
 
 #[test]

@@ -281,7 +281,9 @@ mod tests {
         let strings = ["'a'", "\"", r#""\x""#, r#""\u12""#, r#""\ud800""#, r#""\ud800\u0041""#, r#""\udc00""#];
         let others = ["[1,]", "{\"a\"}", "truee", "\0", "é", "\"\0\"", "// comment\n1"];
         for text in [&numbers[..], &strings, &others].concat() {
-            assert!(parse(text).expect_err(text).told.contains("(line 1, column "), "{text}");
+            let problem = parse(text).expect_err(text);
+            assert_eq!(problem.kind, ProblemKind::Syntax, "{text}");
+            assert!(problem.told.contains("(line 1, column "), "{text}");
         }
     }
 

@@ -165,7 +165,7 @@ mod tests {
     use crate::systems::logical_clocks::clocks::ReceiveRule;
 
     /// Returns the properties violated when one process sends three transfers and another receives the last.
-    fn violated_properties(receive_rule: ReceiveRule, forged: Option<u64>) -> Vec<&'static str> {
+    fn violation_kinds(receive_rule: ReceiveRule, forged: Option<u64>) -> Vec<ViolationKind> {
         let (a, b) = (NodeId(1), NodeId(2));
         let (mut check, mut findings) = (ClockCheck::default(), Vec::new());
         let (mut sender, mut receiver) = (LogicalTime::default(), LogicalTime::default());
@@ -178,15 +178,15 @@ mod tests {
         receiver.lamport = forged.unwrap_or(receiver.lamport);
         let got = BankEvent::Got { from: a, number: 3, amount: 1, stamp: receiver };
         findings.extend(check.on_event(RecordId(9), b, &got));
-        findings.into_iter().map(|(property, ..)| property).collect()
+        findings.into_iter().map(|(_, kind, ..)| kind).collect()
     }
 
     #[test]
     fn clock_conditions_require_taking_the_maximum() {
-        assert_eq!(violated_properties(ReceiveRule::Maximum, None), [""; 0]);
-        assert_eq!(violated_properties(ReceiveRule::Own, None), ["Clock Condition"]);
+        assert_eq!(violation_kinds(ReceiveRule::Maximum, None), []);
+        assert_eq!(violation_kinds(ReceiveRule::Own, None), [LAMPORT_ORDER]);
         // A Lamport timestamp that happens to be valid does not fix the vector.
-        assert_eq!(violated_properties(ReceiveRule::Own, Some(7)), ["Strong Clock Condition"]);
-        assert_eq!(violated_properties(ReceiveRule::Maximum, Some(3)), ["Clock Condition"]);
+        assert_eq!(violation_kinds(ReceiveRule::Own, Some(7)), [VECTOR_ORDER]);
+        assert_eq!(violation_kinds(ReceiveRule::Maximum, Some(3)), [LAMPORT_ORDER]);
     }
 }

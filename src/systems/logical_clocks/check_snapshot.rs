@@ -291,20 +291,20 @@ mod tests {
     }
 
     /// Returns the properties violated by `steps`, after P and Q open with 10 coins each.
-    fn violated_properties(steps: Vec<(NodeId, BankEvent)>) -> Vec<&'static str> {
+    fn violation_kinds(steps: Vec<(NodeId, BankEvent)>) -> Vec<ViolationKind> {
         let opened = [P, Q].map(|node| (node, BankEvent::Opened { balance: 10 }));
         let mut check = SnapshotCheck::default();
         let events = opened.into_iter().chain(steps).enumerate();
         events
             .filter_map(|(id, (node, event))| check.on_event(RecordId(id as u64 + 1), node, &event))
-            .map(|(property, ..)| property)
+            .map(|(_, kind, ..)| kind)
             .collect()
     }
 
     #[test]
     fn detects_each_snapshot_violation() {
         let in_flight = |amount, total| {
-            violated_properties(vec![
+            violation_kinds(vec![
                 sent(1, 4),
                 recorded(P),
                 recorded(Q),
@@ -313,12 +313,12 @@ mod tests {
                 totalled(total, true),
             ])
         };
-        assert_eq!(in_flight(4, 20), [""; 0]);
-        assert_eq!(in_flight(0, 16), ["Channel state"]);
-        assert_eq!(in_flight(4, 19), ["Conservation"]);
+        assert_eq!(in_flight(4, 20), []);
+        assert_eq!(in_flight(0, 16), [WRONG_CHANNEL_STATE]);
+        assert_eq!(in_flight(4, 19), [WRONG_TOTAL]);
         // Sent after P recorded but received before Q recorded, so the total is 24 instead of 20.
         let double_counted = |is_detected: bool| {
-            violated_properties(vec![
+            violation_kinds(vec![
                 recorded(P),
                 sent(1, 4),
                 received(1, 4),
@@ -327,17 +327,17 @@ mod tests {
                 totalled(24, !is_detected),
             ])
         };
-        assert_eq!(double_counted(true), ["Consistent cut"]);
-        assert_eq!(double_counted(false), ["Consistent cut"]);
-        let false_alarm = violated_properties(vec![recorded(P), recorded(Q), closed(0), totalled(20, false)]);
-        assert_eq!(false_alarm, ["Consistent cut"]);
+        assert_eq!(double_counted(true), [INCONSISTENT_CUT]);
+        assert_eq!(double_counted(false), [INCONSISTENT_CUT_ACCEPTED]);
+        let false_alarm = violation_kinds(vec![recorded(P), recorded(Q), closed(0), totalled(20, false)]);
+        assert_eq!(false_alarm, [CONSISTENT_CUT_REJECTED]);
     }
 
     #[test]
     fn detects_fabricated_and_duplicate_transfers() {
-        assert_eq!(violated_properties(vec![sent(1, 4), received(1, 4)]), [""; 0]);
-        assert_eq!(violated_properties(vec![sent(1, 4), received(1, 4), received(1, 4)]), ["Conservation"]);
-        assert_eq!(violated_properties(vec![received(1, 4)]), ["Conservation"]);
-        assert_eq!(violated_properties(vec![sent(1, 4), received(1, 5)]), ["Conservation"]);
+        assert_eq!(violation_kinds(vec![sent(1, 4), received(1, 4)]), []);
+        assert_eq!(violation_kinds(vec![sent(1, 4), received(1, 4), received(1, 4)]), [DUPLICATE_TRANSFER]);
+        assert_eq!(violation_kinds(vec![received(1, 4)]), [PHANTOM_TRANSFER]);
+        assert_eq!(violation_kinds(vec![sent(1, 4), received(1, 5)]), [ALTERED_TRANSFER]);
     }
 }

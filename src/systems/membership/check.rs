@@ -37,6 +37,7 @@ pub const MAX_VIOLATIONS: usize = 32;
 const INCARNATION_NOT_INCREASING: ViolationKind = ViolationKind::new("incarnation-not-increasing");
 const FORGED_INCARNATION: ViolationKind = ViolationKind::new("forged-incarnation");
 const FALSE_POSITIVE: ViolationKind = ViolationKind::new("false-positive");
+const PREMATURE_DECLARATION: ViolationKind = ViolationKind::new("premature-declaration");
 const UNDETECTED_FAILURE: ViolationKind = ViolationKind::new("undetected-failure");
 const UNRECOGNIZED_MEMBER: ViolationKind = ViolationKind::new("unrecognized-member");
 
@@ -221,6 +222,7 @@ impl MembershipCheck {
         }
         let (tolerated_outage, observer_name, name) =
             (observer_state.tolerated_outage, world.name(observer), world.name(node));
+        let kind = if outage == Micros::ZERO { FALSE_POSITIVE } else { PREMATURE_DECLARATION };
         let explanation = match outage {
             Micros::ZERO => "was up and reachable the whole time".to_owned(),
             Micros(outage) => {
@@ -229,7 +231,7 @@ impl MembershipCheck {
             }
         };
         let description = tr!("accuracy: {observer_name} declared {name} failed, but it {explanation}");
-        self.report_violation(observer, node, record.at, record.id, (FALSE_POSITIVE, description), violations);
+        self.report_violation(observer, node, record.at, record.id, (kind, description), violations);
     }
 
     /// Checks that every member with no outage during the deadline has detected all crashes and lists all live members.

@@ -268,7 +268,7 @@ mod tests {
     }
 
     /// Returns the violations. A step is (node, action, round, value): promise, propose (`v`), accept or learn.
-    fn violated_properties(steps: &[(u32, char, u64, u64)]) -> Vec<&'static str> {
+    fn violation_kinds(steps: &[(u32, char, u64, u64)]) -> Vec<ViolationKind> {
         let (mut cluster, mut findings) = (Cluster { acceptor_count: 3, ..Cluster::default() }, Vec::new());
         for (id, (node, action, round, number)) in (1..).zip(steps) {
             let event = PaxosEvent::Promised { ballot: ballot(*round) };
@@ -283,27 +283,27 @@ mod tests {
                 _ => findings.extend(cluster.on_learned(&record, "node", 1, &value)),
             }
         }
-        findings.into_iter().map(|(property, _, _)| property).collect()
+        findings.into_iter().map(|(_, kind, ..)| kind).collect()
     }
 
     #[test]
     fn each_violation_is_detected_and_a_valid_run_passes() {
         let prefix: &[_] =
             &[(1, 'p', 1, 0), (2, 'p', 1, 0), (1, 'v', 1, 7), (1, 'a', 1, 7), (2, 'p', 2, 0), (3, 'p', 2, 0)];
-        assert_eq!(violated_properties(prefix), [""; 0]);
+        assert_eq!(violation_kinds(prefix), []);
         // One acceptance does not choose a value: a later proposer that misses it gets its own value chosen.
         let other = [prefix, &[(1, 'v', 2, 8), (2, 'a', 2, 8), (3, 'a', 2, 8), (3, 'l', 0, 8)]].concat();
-        assert_eq!(violated_properties(&other), [""; 0]);
+        assert_eq!(violation_kinds(&other), []);
         assert_eq!(
-            violated_properties(&[prefix, &[(2, 'a', 1, 7)][..]].concat()),
-            ["P1a"],
+            violation_kinds(&[prefix, &[(2, 'a', 1, 7)][..]].concat()),
+            [ACCEPTED_BELOW_PROMISE],
             "the acceptor promised a higher ballot"
         );
-        assert_eq!(violated_properties(&[(1, 'a', 1, 7)]), ["Nontriviality"]);
-        assert_eq!(violated_properties(&[(1, 'v', 1, 7), (1, 'a', 1, 7), (1, 'l', 0, 7)]), ["Learner safety"]);
+        assert_eq!(violation_kinds(&[(1, 'a', 1, 7)]), [UNPROPOSED_VALUE]);
+        assert_eq!(violation_kinds(&[(1, 'v', 1, 7), (1, 'a', 1, 7), (1, 'l', 0, 7)]), [UNCHOSEN_VALUE_LEARNED]);
         let chosen = [(1, 'v', 1, 7), (1, 'a', 1, 7), (2, 'a', 1, 7)];
-        assert_eq!(violated_properties(&[&chosen[..], &[(2, 'v', 2, 8)]].concat()), ["P2b"]);
+        assert_eq!(violation_kinds(&[&chosen[..], &[(2, 'v', 2, 8)]].concat()), [CONFLICTING_PROPOSAL]);
         let chosen_twice = [&chosen[..], &[(2, 'v', 2, 8), (2, 'a', 2, 8), (3, 'a', 2, 8), (3, 'l', 0, 8)]].concat();
-        assert_eq!(violated_properties(&chosen_twice), ["P2b", "Consistency", "Consistency"]);
+        assert_eq!(violation_kinds(&chosen_twice), [CONFLICTING_PROPOSAL, TWO_VALUES_CHOSEN, WRONG_VALUE_LEARNED]);
     }
 }

@@ -457,7 +457,7 @@ mod tests {
     use crate::sim::Time;
 
     /// Returns the properties violated when servers restore these logs in order.
-    fn violated_properties(logs: &[&[u64]]) -> Vec<&'static str> {
+    fn violation_kinds(logs: &[&[u64]]) -> Vec<ViolationKind> {
         let world = World::new(1, Vec::new());
         let (mut cluster, mut findings) = (Cluster::default(), Vec::new());
         for (id, terms) in (1..).zip(logs) {
@@ -473,18 +473,22 @@ mod tests {
             let stamps: Vec<(u64, u64)> = (1..).zip(*terms).map(|(index, term)| (*term, index * 100 + term)).collect();
             cluster.on_restored(&CheckContext { record: &record, world: &world }, 0, 0, &stamps, &mut findings);
         }
-        findings.into_iter().map(|(property, _, _)| property).collect()
+        findings.into_iter().map(|(_, kind, ..)| kind).collect()
     }
 
     /// The user study of the paper (Ongaro and Ousterhout 2013): the leader of term 7, and logs of followers.
     #[test]
     fn impossible_logs_violate_log_matching() {
         let leader: &[u64] = &[1, 1, 3, 3, 3, 5];
-        for impossible in [&[1, 1, 2, 2, 3][..], &[1, 1, 2, 2, 4, 5], &[1, 1, 3, 3, 2, 2]] {
-            assert!(violated_properties(&[leader, impossible]).contains(&"Log Matching"), "{impossible:?}");
+        for (impossible, kind) in [
+            (&[1, 1, 2, 2, 3][..], LOG_MATCHING),
+            (&[1, 1, 2, 2, 4, 5], LOG_MATCHING),
+            (&[1, 1, 3, 3, 2, 2], DECREASING_TERM),
+        ] {
+            assert!(violation_kinds(&[leader, impossible]).contains(&kind), "{impossible:?}");
         }
         for possible in [&[1, 1, 6, 6, 6, 6, 6][..], &[1, 1, 1, 1, 1, 1]] {
-            assert_eq!(violated_properties(&[leader, possible]), [""; 0], "{possible:?}");
+            assert_eq!(violation_kinds(&[leader, possible]), [], "{possible:?}");
         }
     }
 
@@ -508,7 +512,7 @@ mod tests {
         cluster.on_appended(&one, 1, 1, &[(1, 8)], &mut findings);
         cluster.on_appended(&two, 2, 1, &[(2, 9)], &mut findings);
         cluster.on_applied(&two, 1, 2, &mut findings);
-        let names: Vec<&str> = findings.iter().map(|(property, _, _)| *property).collect();
-        assert_eq!(names, ["Leader Completeness", "Leader Append-Only", "Log Matching", "State Machine Safety"]);
+        let kinds: Vec<ViolationKind> = findings.iter().map(|(_, kind, ..)| *kind).collect();
+        assert_eq!(kinds, [LEADER_COMPLETENESS, LEADER_APPEND_ONLY, LOG_MATCHING, STATE_MACHINE_SAFETY]);
     }
 }

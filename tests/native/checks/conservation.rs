@@ -55,6 +55,7 @@ fn queue_conservation_holds_after_every_event() {
         &[&arrive(1), &[("completed", 1), ("in the system", 0)], &[("completed", 1), ("in the system", 0)]];
     let violations = check_events(&exact, unreported_rejection);
     assert_eq!(violations.len(), 1, "an ongoing violation is reported once");
+    assert_eq!(violations[0].kind.name(), "unbalanced-flow");
     assert_eq!(&*violations[0].told, "arrived is 3, but completed + refused + timed out is 0, in the system 2");
     assert_eq!((violations[0].record, &violations[0].evidence[..]), (RecordId(5), &[2, 3, 4, 5].map(RecordId)[..]));
     assert_eq!(check_events(&exact, served_twice).len(), 1);
@@ -127,14 +128,11 @@ fn lost_duplicated_or_forged_messages_violate_conservation() {
     for index in arrivals.into_iter().step_by(50) {
         let dropped = [&records[..index], &records[index + 1..]].concat();
         let violations = check_records(&dropped);
-        assert!(violations.len() == 1 && violations[0].told.contains("are in flight instead of"), "{violations:?}");
+        assert!(violations.len() == 1 && violations[0].kind.name() == "unaccounted-message", "{violations:?}");
         assert_eq!(violations[0].evidence[0], records[index].cause, "the evidence names the message");
         let duplicated = [&records[..=index], &records[index..]].concat();
         let violations = check_records(&duplicated);
-        assert!(
-            violations.len() == 1 && violations[0].told.contains("but that message was not in flight"),
-            "{violations:?}"
-        );
+        assert!(violations.len() == 1 && violations[0].kind.name() == "phantom-arrival", "{violations:?}");
         let mut forged = records.clone();
         forged[index].cause = RecordId(0);
         assert_eq!(check_records(&forged).len(), 2, "one message was never sent, and one never arrived");

@@ -44,6 +44,7 @@ fn violation_reports_the_measurement_without_the_exceptions() {
     run.act(&kill("server-1"), &mut ()).unwrap();
     let records = collect_until(&mut run, secs(8));
     let violation = run.violations().first().expect("requests in progress fail");
+    assert_eq!(violation.kind.name(), "invariant-false");
     let count = violation.told.strip_prefix("the count of “failed” over the last 5 s was ");
     let count = count.and_then(|rest| rest.strip_suffix("; the limit is 0")).expect(&violation.told);
     assert!(count.parse::<u32>().unwrap() > 0);
@@ -65,6 +66,7 @@ fn invariant_violation_is_reported_once_until_it_recovers() {
         records.iter().find(|record| matches!(record.what, RecordKind::Crashed { .. })).expect("a crash record").id;
     let [violation] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
     assert_eq!((&*violation.check, violation.at, violation.record), ("a-sender", secs(6), crash));
+    assert_eq!(violation.kind.name(), "invariant-false");
     assert_eq!(&*violation.told, "no node of senders was up");
     assert!(violation.evidence.contains(&crash));
     run.run_until(secs(20), &mut ());
@@ -99,6 +101,7 @@ fn single_event_violation_is_detected_at_that_event() {
     }
     let [violation] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
     assert_eq!(violation.at, run.world.now());
+    assert_eq!(violation.kind.name(), "invariant-false");
     assert!(violation.told.ends_with("history-1 and history-2 were primary; the limit is 1"), "{}", violation.told);
     assert!(violation.evidence.len() >= 2, "one record per primary: {:?}", violation.evidence);
 }
@@ -120,6 +123,7 @@ fn liveness_is_violated_when_a_node_is_not_replaced() {
         let at: Vec<Time> = run.violations().iter().map(|violation| violation.at).collect();
         assert_eq!(at, [secs(9), secs(12)][..count], "{replace}: {:?}", run.violations());
         for violation in run.violations().iter() {
+            assert_eq!(violation.kind.name(), "deadline-missed");
             assert!(violation.told.starts_with("5 s after the event on "), "{}", violation.told);
             assert!(violation.told.contains("“added” did not occur at senders"), "{}", violation.told);
             assert!(violation.evidence.len() >= 2);
@@ -153,6 +157,7 @@ fn deadline_expires_without_further_events() {
     run.run_until(secs(4), &mut ());
     let [violation] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
     assert_eq!(violation.at, secs(3));
+    assert_eq!(violation.kind.name(), "deadline-missed");
     assert_eq!(&*violation.told, "3 s after the start, “crashed” did not occur");
     assert_eq!(run.fired_triggers(), [(0, secs(3))], "the trigger fires at the violation");
     assert_eq!(run.next_at(), None);

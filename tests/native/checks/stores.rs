@@ -87,6 +87,7 @@ fn async_replication_violates_linearizability_with_evidence() {
     run.run_until(Time(10_000_000), &mut records);
     let [violation] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
     assert_eq!(&*violation.check, "one-copy");
+    assert_eq!(violation.kind.name(), "not-linearizable");
     assert!(violation.told.contains("key "), "the violation names its key: {}", violation.told);
     assert!(violation.evidence.contains(&violation.record) && violation.evidence.len() >= 3, "{violation:?}");
     let evidence: Vec<&Record> = records.iter().filter(|record| violation.evidence.contains(&record.id)).collect();

@@ -85,6 +85,7 @@ fn the_result_does_not_depend_on_the_number_of_jobs() {
     let result = search(&["--jobs", "1"]).expect(1, &[]).json();
     assert_eq!(search(&["--jobs", "5"]).json(), result);
     assert_eq!((&result["until"], &result["runs"]), (&"20s".into(), &result["violation"]["run"]));
+    assert_eq!(result["violation"]["kind"], "lost-message");
     let link = result["violation"]["link"].as_str().expect("a link");
     let replay = run_in(".", &["run", link, "--json"]).expect(1, &[]).json();
     let checks = replay["checks"].as_array().unwrap();

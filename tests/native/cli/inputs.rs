@@ -26,6 +26,7 @@ fn a_check_of_an_unreported_metric_is_not_checked() {
     faultline(&["check", "false-green.toml"]).expect(2, &expected);
     let run = faultline(&["run", "false-green.toml", "--json"]).expect(3, &expected).json();
     assert_eq!(run["checks"][0]["verdict"], "not checked");
+    assert_eq!(run["problems"][0]["kind"], "never-reported");
     let corrected = read_input("false-green.toml").replace("\"failed\"", "\"timed out\"");
     assert_eq!(run_on_content(&["run", "--json"], corrected).expect(1, &[]).json()["checks"][0]["verdict"], "violated");
 }

@@ -69,6 +69,7 @@ fn swarm_exits_1_on_unexpected_verdict_and_2_on_invalid_input() {
         ("set = { acknowledge = \"before-store\" }", 1, "FAILED in"),
         ("set = { acknowledge = \"before-store\" }\nbreaks = \"chat\"", 0, "violated as expected"),
         ("set = { acknowledge = \"before-store\" }\nbreaks = \"is lost\"", 0, "violated as expected"),
+        ("set = { acknowledge = \"before-store\" }\nbreaks = \"lost-message\"", 0, "violated as expected"),
         ("breaks = \"chat\"", 1, "NOT violated by any seed"),
         ("set = { acknowlege = \"before-store\" }", 2, "acknowledge"),
         ("scenario = \"chta\"", 2, "chat"),

@@ -1,6 +1,10 @@
 //! Built-in documents are valid, errors give their location and cause, and the reference is up to date.
 #![expect(clippy::disallowed_methods, reason = "the tests read the scenario files")]
 
+use faultline::ProblemKind::{
+    self, Conflict, Duplicate, Empty, InvalidConnection, InvalidName, InvalidSetting, InvalidValue, LimitExceeded,
+    MissingField, OutOfRange, Syntax, UnknownField, UnknownName, UnknownSetting, WrongFormat, WrongType,
+};
 use faultline::model::{CHECKS, KINDS};
 use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{
@@ -152,8 +156,9 @@ fn a_component_without_a_backend_is_reported() {
         station(["server", "generator"], "").is_ok(),
         "generators receive no requests, so the order does not matter"
     );
-    let error = station(["server", "dispatcher"], "").expect_err("the load balancer has no backend")[0].to_string();
-    assert!(error.starts_with("groups[1]: ") && error.contains("move the group \"servers\" after it"), "{error}");
+    let error = station(["server", "dispatcher"], "").expect_err("the load balancer has no backend").remove(0);
+    assert_eq!((error.kind, &*error.at), (InvalidConnection, "groups[1]"));
+    assert!(error.told.contains("move the group \"servers\" after it"), "{error}");
 }
 
 #[test]
@@ -166,17 +171,17 @@ fn requests_are_forwarded_only_to_existing_groups_that_serve_them() {
     let text = format!("name = \"a\"\ntitle = \"A\"\n{}{}", groups.concat(), links.concat());
     let read = |onward: &str| Document::from_toml(&text.replace("ONWARD", onward));
     assert!(read("{ servers = 0.7, queues = 0.1 }").is_ok());
-    for (onward, expected) in [
-        ("{ dispatcher = 0.5 }", "did you mean \"dispatchers\""),
-        ("{ generators = 0.5 }", "a generator does not serve requests"),
-        ("{ dispatchers = 0.5 }", "not connected to the group \"dispatchers\""),
-        ("{ servers = 0.7, queues = 0.7 }", "add up to 1.4"),
-        ("{ servers = 1.5 }", "from 0 to 1, found 1.5"),
-        ("{ servers = \"half\" }", "expected a number"),
-        ("0.5", "a fraction for each group"),
+    for (kind, onward, expected) in [
+        (UnknownName, "{ dispatcher = 0.5 }", "did you mean \"dispatchers\""),
+        (InvalidConnection, "{ generators = 0.5 }", "a generator does not serve requests"),
+        (InvalidConnection, "{ dispatchers = 0.5 }", "not connected to the group \"dispatchers\""),
+        (InvalidSetting, "{ servers = 0.7, queues = 0.7 }", "add up to 1.4"),
+        (InvalidSetting, "{ servers = 1.5 }", "from 0 to 1, found 1.5"),
+        (InvalidSetting, "{ servers = \"half\" }", "expected a number"),
+        (InvalidSetting, "0.5", "a fraction for each group"),
     ] {
         let problems = read(onward).expect_err(onward);
-        assert_eq!(problems[0].at, "groups[1].config.onward", "{problems:?}");
+        assert_eq!((problems[0].kind, &*problems[0].at), (kind, "groups[1].config.onward"), "{problems:?}");
         assert!(problems[0].told.contains(expected), "{onward}: {problems:?}");
     }
 }
@@ -186,102 +191,186 @@ fn errors_give_their_location_and_suggest_the_right_name() {
     parse_document(VALID);
     let duplicate_group =
         "name = \"history\"\nkind = \"database\"\n[[groups]]\nname = \"history\"\nkind = \"database\"";
-    let cases: &[(&str, &str, &str, &[&str])] = &[
+    let cases: &[(ProblemKind, &str, &str, &str, &[&str])] = &[
         // Misspelled.
-        ("title = \"A pair\"", "titel = \"A pair\"", "", &["\"titel\"", "did you mean \"title\""]),
-        ("count = 2", "cuont = 2", "groups[1]", &["\"cuont\"", "did you mean \"count\""]),
-        ("{ rate = 1,", "{ raet = 1,", "groups[0].config.raet", &["client", "did you mean \"rate\"", "timeout"]),
-        ("loss = 0", "los = 0", "links[0]", &["\"los\"", "did you mean \"loss\""]),
-        ("p99 = \"60ms\" }", "p98 = \"60ms\" }", "links[0].delay.lognormal", &["\"p98\"", "did you mean \"p99\""]),
-        ("delay.lognormal", "delay.lognormel", "links[0].delay", &["\"lognormel\"", "did you mean \"lognormal\""]),
+        (UnknownField, "title = \"A pair\"", "titel = \"A pair\"", "", &["\"titel\"", "did you mean \"title\""]),
+        (UnknownField, "count = 2", "cuont = 2", "groups[1]", &["\"cuont\"", "did you mean \"count\""]),
         (
+            UnknownSetting,
+            "{ rate = 1,",
+            "{ raet = 1,",
+            "groups[0].config.raet",
+            &["client", "did you mean \"rate\"", "timeout"],
+        ),
+        (UnknownField, "loss = 0", "los = 0", "links[0]", &["\"los\"", "did you mean \"loss\""]),
+        (
+            UnknownField,
+            "p99 = \"60ms\" }",
+            "p98 = \"60ms\" }",
+            "links[0].delay.lognormal",
+            &["\"p98\"", "did you mean \"p99\""],
+        ),
+        (
+            UnknownName,
+            "delay.lognormal",
+            "delay.lognormel",
+            "links[0].delay",
+            &["\"lognormel\"", "did you mean \"lognormal\""],
+        ),
+        (
+            UnknownField,
             "what = \"crashed\"",
             "evnet = \"crashed\"",
             "cues[1].when.all[0].happened",
             &["\"evnet\"", "did you mean \"event\""],
         ),
         (
+            UnknownName,
             "what = \"crashed\"",
             "what = \"crahsed\"",
             "cues[1].when.all[0].happened.what",
             &["did you mean \"crashed\""],
         ),
-        ("{ happened =", "{ hapened =", "cues[1].when.all[0]", &["\"hapened\"", "did you mean \"happened\""]),
-        ("{ kill =", "{ kil =", "cues[0].then[0]", &["\"kil\"", "did you mean \"kill\""]),
         (
+            UnknownName,
+            "{ happened =",
+            "{ hapened =",
+            "cues[1].when.all[0]",
+            &["\"hapened\"", "did you mean \"happened\""],
+        ),
+        (UnknownName, "{ kill =", "{ kil =", "cues[0].then[0]", &["\"kil\"", "did you mean \"kill\""]),
+        (
+            UnknownField,
             "{ node = \"history-1\" }",
             "{ nod = \"history-1\" }",
             "cues[0].then[0].kill",
             &["\"nod\"", "did you mean \"node\""],
         ),
-        ("node = \"history-1\"", "node = \"histroy\"", "cues[0].then[0].kill.node", &["did you mean \"history\""]),
-        ("kind = \"database\"", "kind = \"databse\"", "groups[1].kind", &["\"databse\"", "did you mean \"database\""]),
         (
+            UnknownName,
+            "node = \"history-1\"",
+            "node = \"histroy\"",
+            "cues[0].then[0].kill.node",
+            &["did you mean \"history\""],
+        ),
+        (
+            UnknownName,
+            "kind = \"database\"",
+            "kind = \"databse\"",
+            "groups[1].kind",
+            &["\"databse\"", "did you mean \"database\""],
+        ),
+        (
+            UnknownName,
             "[\"clients\", \"history\"]",
             "[\"clients\", \"histori\"]",
             "links[0].between[1]",
             &["did you mean \"history\""],
         ),
-        ("group = \"clients\"\nfield", "group = \"client\"\nfield", "load[0].group", &["did you mean \"clients\""]),
-        ("checks = [\"chat\"]", "checks = [\"chta\"]", "checks[0]", &["no property \"chta\"", "did you mean \"chat\""]),
-        ("violated = \"chat\"", "violated = \"chaat\"", "cues[1].when.all[1].not.violated", &["did you mean \"chat\""]),
-        ("field = \"rate\"\nmin", "field = \"rat\"\nmin", "dials[0].field", &["client", "did you mean \"rate\""]),
-        // Wrong type.
-        ("count = 2", "count = \"two\"", "groups[1].count", &["expected a whole number", "\"two\""]),
-        ("count = 2", "count = -2", "groups[1].count", &["expected a whole number", "-2"]),
-        ("{ rate = 1,", "{ rate = [1],", "groups[0].config.rate", &["number", "true or false"]),
-        ("{ rate = 1,", "{ rate = \"fast\",", "groups[0].config.rate", &["expected a number from 0 to 50", "fast"]),
-        ("timeout = \"1s\"", "timeout = 1", "groups[0].config.timeout", &["duration such as \"40ms\""]),
-        ("at = \"10s\"", "at = 10", "cues[0].at", &["duration such as \"40ms\""]),
-        ("at = \"10s\"", "at = \"10\"", "cues[0].at", &["duration such as \"40ms\""]),
         (
+            UnknownName,
+            "group = \"clients\"\nfield",
+            "group = \"client\"\nfield",
+            "load[0].group",
+            &["did you mean \"clients\""],
+        ),
+        (
+            UnknownName,
+            "checks = [\"chat\"]",
+            "checks = [\"chta\"]",
+            "checks[0]",
+            &["no property \"chta\"", "did you mean \"chat\""],
+        ),
+        (
+            UnknownName,
+            "violated = \"chat\"",
+            "violated = \"chaat\"",
+            "cues[1].when.all[1].not.violated",
+            &["did you mean \"chat\""],
+        ),
+        (
+            UnknownName,
+            "field = \"rate\"\nmin",
+            "field = \"rat\"\nmin",
+            "dials[0].field",
+            &["client", "did you mean \"rate\""],
+        ),
+        // Wrong type.
+        (WrongType, "count = 2", "count = \"two\"", "groups[1].count", &["expected a whole number", "\"two\""]),
+        (WrongType, "count = 2", "count = -2", "groups[1].count", &["expected a whole number", "-2"]),
+        (WrongType, "{ rate = 1,", "{ rate = [1],", "groups[0].config.rate", &["number", "true or false"]),
+        (
+            InvalidSetting,
+            "{ rate = 1,",
+            "{ rate = \"fast\",",
+            "groups[0].config.rate",
+            &["expected a number from 0 to 50", "fast"],
+        ),
+        (InvalidSetting, "timeout = \"1s\"", "timeout = 1", "groups[0].config.timeout", &["duration such as \"40ms\""]),
+        (WrongType, "at = \"10s\"", "at = 10", "cues[0].at", &["duration such as \"40ms\""]),
+        (InvalidValue, "at = \"10s\"", "at = \"10\"", "cues[0].at", &["duration such as \"40ms\""]),
+        (
+            WrongType,
             "between = [\"clients\", \"history\"]",
             "between = [\"clients\"]",
             "links[0].between",
             &["expected a list of 2, found a list of 1"],
         ),
         // Out of range.
-        ("{ rate = 1,", "{ rate = 51,", "groups[0].config.rate", &["expected a number from 0 to 50", "51"]),
-        ("value = 2 ", "value = 51 ", "load[0].steps[0]", &["expected a number from 0 to 50"]),
-        ("loss = 0", "loss = 1.5", "links[0].loss", &["from 0 to 1", "1.5"]),
-        ("loss = 0", "loss = nan", "links[0].loss", &["expected a number", "NaN"]),
-        ("min = 0", "min = nan", "dials[0].min", &["expected a number"]),
-        ("max = 8", "max = -8", "dials[0].max", &["below min"]),
-        ("min = 0", "min = 100", "dials[0].max", &["below min"]),
-        ("min = 0\nmax = 8", "min = 100", "dials[0]", &["no valid value", "min 100, max 50"]),
-        ("revision = 1", "revision = 2.5", "revision", &["whole number", "2.5"]),
-        ("p99 = \"60ms\" }", "p99 = \"6ms\" }", "links[0].delay", &["p99 (6ms) is below the median (30ms)"]),
-        ("at = \"10s\"", "at = \"745h\"", "cues[0].at", &["744h"]),
-        ("title = \"A pair\"", "title = \"A pair\"\nspeed = 0", "speed", &["0.001 to 100"]),
-        ("revision = 1", "revision = 0", "revision", &["from 1"]),
-        ("title = \"A pair\"", "title = \" \"", "title", &["needs a title"]),
-        ("title = \"A pair\"", "title = \"A\\u0007pair\"", "title", &["U+0007"]),
-        ("name = \"pair\"", "name = \"A pair\"", "name", &["lowercase", "A pair"]),
-        ("count = 2", "count = 20001", "groups[1].count", &["up to 20000"]),
-        // Missing, duplicate or conflicting fields.
-        ("kind = \"database\"\n", "", "groups[1]", &["missing field `kind`"]),
         (
-            "name = \"history\"\nkind = \"database\"",
-            duplicate_group,
-            "groups[2].name",
-            &["duplicate group name \"history\""],
+            InvalidSetting,
+            "{ rate = 1,",
+            "{ rate = 51,",
+            "groups[0].config.rate",
+            &["expected a number from 0 to 50", "51"],
         ),
-        ("[[load]]", "[[links]]\nbetween = [\"history\", \"clients\"]\n[[load]]", "links[1].between", &["links[0]"]),
-        ("at = \"10s\"", "at = \"10s\"\nwhen.after = \"1s\"", "cues[0]", &["either at or when"]),
-        ("at = \"10s\"\n", "", "cues[0]", &["either at or when"]),
-        ("when.all = [", "when.all = []\nthen = [] #", "cues[1].when", &["conditions"]),
+        (InvalidSetting, "value = 2 ", "value = 51 ", "load[0].steps[0]", &["expected a number from 0 to 50"]),
+        (OutOfRange, "loss = 0", "loss = 1.5", "links[0].loss", &["from 0 to 1", "1.5"]),
+        (WrongType, "loss = 0", "loss = nan", "links[0].loss", &["expected a number", "NaN"]),
+        (WrongType, "min = 0", "min = nan", "dials[0].min", &["expected a number"]),
+        (Conflict, "max = 8", "max = -8", "dials[0].max", &[]),
+        (Conflict, "min = 0", "min = 100", "dials[0].max", &[]),
+        (OutOfRange, "min = 0\nmax = 8", "min = 100", "dials[0]", &["no valid value", "min 100, max 50"]),
+        (WrongType, "revision = 1", "revision = 2.5", "revision", &["whole number", "2.5"]),
+        (
+            InvalidValue,
+            "p99 = \"60ms\" }",
+            "p99 = \"6ms\" }",
+            "links[0].delay",
+            &["p99 (6ms) is below the median (30ms)"],
+        ),
+        (InvalidValue, "at = \"10s\"", "at = \"745h\"", "cues[0].at", &["744h"]),
+        (OutOfRange, "title = \"A pair\"", "title = \"A pair\"\nspeed = 0", "speed", &["0.001 to 100"]),
+        (OutOfRange, "revision = 1", "revision = 0", "revision", &["from 1"]),
+        (Empty, "title = \"A pair\"", "title = \" \"", "title", &[]),
+        (InvalidValue, "title = \"A pair\"", "title = \"A\\u0007pair\"", "title", &["U+0007"]),
+        (InvalidName, "name = \"pair\"", "name = \"A pair\"", "name", &["lowercase", "A pair"]),
+        (OutOfRange, "count = 2", "count = 20001", "groups[1].count", &["up to 20000"]),
+        // Missing, duplicate or conflicting fields.
+        (MissingField, "kind = \"database\"\n", "", "groups[1]", &["`kind`"]),
+        (Duplicate, "name = \"history\"\nkind = \"database\"", duplicate_group, "groups[2].name", &["\"history\""]),
+        (
+            Duplicate,
+            "[[load]]",
+            "[[links]]\nbetween = [\"history\", \"clients\"]\n[[load]]",
+            "links[1].between",
+            &["links[0]"],
+        ),
+        (Conflict, "at = \"10s\"", "at = \"10s\"\nwhen.after = \"1s\"", "cues[0]", &[]),
+        (MissingField, "at = \"10s\"\n", "", "cues[0]", &[]),
+        (OutOfRange, "when.all = [", "when.all = []\nthen = [] #", "cues[1].when", &[]),
         // Not TOML.
-        ("[[dials]]", "[[dials]", "line 29", &[]),
-        ("title = \"A pair\"", "title = \"A pair", "line 4", &[]),
-        ("title = \"A pair\"", "title = \"A pair\"\ntitle = \"B\"", "line 5", &["duplicate key"]),
+        (Syntax, "[[dials]]", "[[dials]", "line 29", &[]),
+        (Syntax, "title = \"A pair\"", "title = \"A pair", "line 4", &[]),
+        (Syntax, "title = \"A pair\"", "title = \"A pair\"\ntitle = \"B\"", "line 5", &["duplicate key"]),
     ];
     let mut mismatches = Vec::new();
-    for (valid, invalid, at, parts) in cases {
+    for (kind, valid, invalid, at, parts) in cases {
         assert!(VALID.contains(valid), "{valid}");
         let errors = problems(&VALID.replacen(valid, invalid, 1));
         let problem = &errors[0];
-        if problem.at != *at || !parts.iter().all(|part| problem.told.contains(part)) {
-            mismatches.push(format!("{invalid}\n  gives {problem}\n  not {at}: … {parts:?}"));
+        if problem.kind != *kind || problem.at != *at || !parts.iter().all(|part| problem.told.contains(part)) {
+            mismatches.push(format!("{invalid}\n  gives {problem:?}\n  not {kind:?} at {at}: … {parts:?}"));
         }
     }
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
@@ -301,6 +390,7 @@ fn errors_give_their_location_and_suggest_the_right_name() {
 fn errors_name_the_exceeded_limit() {
     let assert_error = |toml: &str, at: &str, parts: &[&str]| {
         let errors = problems(toml);
+        assert_eq!(errors[0].kind, LimitExceeded, "{errors:#?}");
         assert!(errors[0].at == at && parts.iter().all(|part| errors[0].told.contains(part)), "{errors:#?}");
     };
     let header = "name = \"a\"\ntitle = \"A\"\n";
@@ -322,25 +412,26 @@ fn errors_name_the_exceeded_limit() {
     assert_error(&format!("{header}summary = \"{}\"", "a".repeat(4_001)), "summary", &["4000"]);
     assert_error(&format!("{header}# {}", "a".repeat(262_144)), "", &["262144"]);
 
-    let json = |text: &str, parts: &[&str]| {
+    let json = |kind: ProblemKind, text: &str, parts: &[&str]| {
         let errors = Document::from_json(text).expect_err("an invalid document");
+        assert_eq!(errors[0].kind, kind, "{errors:#?}");
         assert!(parts.iter().all(|part| errors[0].to_string().contains(part)), "{errors:#?}");
     };
-    json(&" ".repeat(262_145), &["262144"]);
-    json(&format!("{}{}", "[".repeat(50_000), "]".repeat(50_000)), &["expected a document"]);
+    json(LimitExceeded, &" ".repeat(262_145), &["262144"]);
+    json(WrongFormat, &format!("{}{}", "[".repeat(50_000), "]".repeat(50_000)), &[]);
     let deep = |depth: usize| {
         let condition = format!("{}{{\"after\":\"1s\"}}{}", "{\"not\":".repeat(depth), "}".repeat(depth));
         format!(r#"{{"name":"a","title":"A","cues":[{{"when":{condition}}}]}}"#)
     };
     Document::from_json(&deep(8)).unwrap_or_else(|errors| panic!("{errors:#?}"));
-    json(&deep(9), &["cues[0].when", "8 levels deep"]);
-    json(&deep(100), &["cues[0].when"]);
-    json(&deep(10_000), &["cues[0].when", "recursion limit"]);
-    json(r#"{"name":"a","title":"A"} true"#, &["after the JSON value"]);
-    json(r#"{"name":"a","title":"A""#, &["EOF"]);
-    json("", &["expected a document"]);
-    json(r#"{"name":"a","title":"A","\u202e`, expected `x`":1}"#, &["no field"]);
-    json(&format!(r#"{{"name":"a","title":"A","{}":1}}"#, "x".repeat(200_000)), &["no field", "…"]);
+    json(LimitExceeded, &deep(9), &["cues[0].when", "8 levels deep"]);
+    json(LimitExceeded, &deep(100), &["cues[0].when"]);
+    json(Syntax, &deep(10_000), &["cues[0].when", "recursion limit"]);
+    json(Syntax, r#"{"name":"a","title":"A"} true"#, &["after the JSON value"]);
+    json(Syntax, r#"{"name":"a","title":"A""#, &["EOF"]);
+    json(WrongFormat, "", &[]);
+    json(UnknownField, r#"{"name":"a","title":"A","\u202e`, expected `x`":1}"#, &[]);
+    json(UnknownField, &format!(r#"{{"name":"a","title":"A","{}":1}}"#, "x".repeat(200_000)), &["…"]);
 }
 
 /// Lists a JSON pointer for every node of a tree.

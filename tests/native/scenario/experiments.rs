@@ -1,5 +1,6 @@
 //! How a guided step responds to what the reader does.
 
+use faultline::ProblemKind::{InvalidValue, UnknownName};
 use faultline::player::{Action, GuideAction, Player, ResultModel, StepPhase, guide};
 use faultline::scenario::{Document, SimAction};
 use faultline::sim::Value;
@@ -169,16 +170,23 @@ fn the_check_reports_a_step_that_is_untrue() {
 fn a_mistake_in_a_step_is_reported_with_its_place() {
     let problem = |from: &str, to: &str| {
         let problems = Document::from_toml(&LESSON.replace(from, to)).expect_err(to);
-        problems[0].to_string()
+        (problems[0].kind, problems[0].to_string())
     };
-    for (from, to, place, cause) in [
-        ("failed < 5%", "faild < 5%", "lesson.steps[0].answers[0].when", "faild"),
-        ("failed < 5%", "failed <", "lesson.steps[0].answers[0].when", ""),
-        ("{=target}", "{=node}", "lesson.steps[0].result.text", "node"),
-        ("[\"retries\"]", "[\"retry\"]", "lesson.steps[2].screen.parameters", "retry"),
-        ("targets = [\"servers\"]", "targets = [\"server\"]", "lesson.steps[1].challenge.targets", "servers"),
+    for (kind, from, to, place, cause) in [
+        (InvalidValue, "failed < 5%", "faild < 5%", "lesson.steps[0].answers[0].when", "faild"),
+        (InvalidValue, "failed < 5%", "failed <", "lesson.steps[0].answers[0].when", ""),
+        (UnknownName, "{=target}", "{=node}", "lesson.steps[0].result.text", "node"),
+        (UnknownName, "[\"retries\"]", "[\"retry\"]", "lesson.steps[2].screen.parameters", "retry"),
+        (
+            UnknownName,
+            "targets = [\"servers\"]",
+            "targets = [\"server\"]",
+            "lesson.steps[1].challenge.targets",
+            "servers",
+        ),
     ] {
-        let text = problem(from, to);
+        let (found, text) = problem(from, to);
+        assert_eq!(found, kind, "{text}");
         assert!(text.contains(place) && text.contains(cause), "{text}");
     }
 }

@@ -4,8 +4,11 @@
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use faultline::ProblemKind::{
+    self, Conflict, Duplicate, Empty, InvalidSetting, LimitExceeded, OutOfRange, UnknownName,
+};
 use faultline::link::{self, ViewState};
-use faultline::scenario::{Document, Run, SimAction, is_invisible};
+use faultline::scenario::{Document, Problem, Run, SimAction, is_invisible};
 use faultline::sim::{HaltReason, Micros, Time, Value};
 use faultline::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Moment, TimedAction, Timeline};
 use serde_json::{Value as Json, json};
@@ -14,10 +17,18 @@ fn group(name: &str, kind: &str, count: u32) -> Json {
     json!({"name": name, "kind": kind, "count": count})
 }
 
-fn document(fields: Json) -> Result<Document, String> {
+fn document(fields: Json) -> Result<Document, Problem> {
     let mut root = json!({"name": "hostile", "title": "Hostile", "length": "5s"});
     root.as_object_mut().expect("an object").extend(fields.as_object().cloned().expect("an object"));
-    Document::from_json(&root.to_string()).map_err(|problems| problems[0].to_string())
+    Document::from_json(&root.to_string()).map_err(|mut problems| problems.remove(0))
+}
+
+/// Asserts a problem's kind and path, and that its message quotes the given limits and values.
+#[track_caller]
+fn assert_problem(problem: Problem, kind: ProblemKind, at: &str, values: &[&str]) {
+    assert_eq!((problem.kind, &*problem.at), (kind, at), "{problem}");
+    let words: Vec<&str> = problem.told.split(|c: char| !c.is_alphanumeric()).collect();
+    assert!(values.iter().all(|value| words.contains(value)), "{problem}");
 }
 
 fn valid_document(fields: Json) -> Rc<Document> {
@@ -90,8 +101,12 @@ fn actions_on_large_groups_cost_only_what_they_change() {
         "groups": [group("crowd", "client", 20_000)],
         "cues": [{"at": "1s", "then": [{"wire": {"between": ["crowd", "crowd"]}}]}],
     }));
-    let expected = "cues[0].then[0].wire.between: this would connect 400000000 pairs of nodes; 400000 is the limit";
-    assert_eq!(error.expect_err("too many pairs"), expected);
+    assert_problem(
+        error.expect_err("too many pairs"),
+        LimitExceeded,
+        "cues[0].then[0].wire.between",
+        &["400000000", "400000"],
+    );
     // A cut between groups affects only the links that exist.
     let small = valid_document(json!({
         "groups": [group("a", "client", 3), group("b", "balancer", 2), group("c", "balancer", 1)],
@@ -127,7 +142,7 @@ fn the_total_number_of_conditions_is_limited() {
     let leaves = vec![json!({"after": "1h"}); 200];
     let triggers = vec![json!({"when": {"all": [{"not": {"any": leaves}}]}}); 5];
     let error = document(json!({"cues": triggers})).expect_err("too many conditions");
-    assert_eq!(error, "there are 1015 conditions in events, tasks and checks; 1000 is the limit");
+    assert_problem(error, LimitExceeded, "", &["1015", "1000"]);
     document(json!({"cues": triggers[..4]})).expect("within the limit");
 }
 
@@ -165,42 +180,37 @@ fn fault_lists_are_limited() {
         json!({"groups": groups(), "plans": [plan]})
     };
     document(plan(json!({}))).expect("a plan");
-    assert_eq!(error_for(plan(json!({"every": "9ms"}))), "plans[0].every: expected 10ms or more, found 9ms");
-    assert_eq!(error_for(plan(json!({"most": 0}))), "plans[0].most: expected 1 to 1000, found 0");
-    assert_eq!(error_for(plan(json!({"faults": []}))), "plans[0].faults: expected 1 to 256 kinds of fault");
-    assert_eq!(error_for(plan(json!({"targets": ["c"]}))), "plans[0].targets: there is no node, group or zone \"c\"");
-    assert_eq!(error_for(plan(json!({"targets": vec!["a"; 257]}))), "plans[0].targets: 256 is the limit");
-    assert_eq!(
-        error_for(plan(json!({"from": "2s", "until": "1s"}))),
-        "plans[0].until: the plan ends before it starts; set until later than from"
-    );
+    assert_problem(error_for(plan(json!({"every": "9ms"}))), OutOfRange, "plans[0].every", &["10ms", "9ms"]);
+    assert_problem(error_for(plan(json!({"most": 0}))), OutOfRange, "plans[0].most", &["1", "1000", "0"]);
+    assert_problem(error_for(plan(json!({"faults": []}))), OutOfRange, "plans[0].faults", &["1", "256"]);
+    assert_problem(error_for(plan(json!({"targets": ["c"]}))), UnknownName, "plans[0].targets", &["c"]);
+    assert_problem(error_for(plan(json!({"targets": vec!["a"; 257]}))), LimitExceeded, "plans[0].targets", &["256"]);
+    assert_problem(error_for(plan(json!({"from": "2s", "until": "1s"}))), Conflict, "plans[0].until", &[]);
     let many = vec![json!({"faults": ["kill"], "every": "1s", "repair": "1s"}); 33];
-    assert_eq!(error_for(json!({"groups": groups(), "plans": many})), "plans: there are 33; 32 is the limit");
+    assert_problem(error_for(json!({"groups": groups(), "plans": many})), LimitExceeded, "plans", &["33", "32"]);
     let trigger = |action: Json| json!({"groups": groups(), "cues": [{"at": "1s", "then": [action]}]});
     let sides = |sides: Json| trigger(json!({"partition": {"sides": sides}}));
-    let prefix = "cues[0].then[0].partition.sides: ";
+    let path = "cues[0].then[0].partition.sides";
     document(sides(json!([["a"], ["b"]]))).expect("two sides");
-    assert_eq!(
-        error_for(sides(json!([["a"], []]))),
-        format!("{prefix}expected at least one side, each with at least one name")
-    );
-    assert_eq!(
-        error_for(sides(json!([vec!["a"; 256], ["b"]]))),
-        format!("{prefix}there are 257 names; 256 is the limit")
-    );
+    assert_problem(error_for(sides(json!([["a"], []]))), Empty, path, &[]);
+    assert_problem(error_for(sides(json!([vec!["a"; 256], ["b"]]))), LimitExceeded, path, &["257", "256"]);
     let zones: Vec<String> = (0..65).map(|zone| format!("z{zone}")).collect();
     let mut zoned = group("a", "client", 2);
     zoned["zones"] = json!(zones);
-    assert_eq!(error_for(json!({"groups": [zoned]})), "groups[0].zones: 64 is the limit");
+    assert_problem(error_for(json!({"groups": [zoned]})), LimitExceeded, "groups[0].zones", &["64"]);
     let region = |name: &str, row: Json| json!({"name": name, "round_trip": row});
     let regions = |rows: [Json; 2]| json!({"groups": groups(), "regions": [region("x", rows[0].clone()), region("y", rows[1].clone())]});
     document(regions([json!(["0s", "1s"]), json!([])])).expect("regions");
-    let expected = "regions[1].round_trip: expected a delay for each of the 2 regions, found 3";
-    assert_eq!(error_for(regions([json!([]), json!(["0s", "1s", "2s"])])), expected);
+    assert_problem(
+        error_for(regions([json!([]), json!(["0s", "1s", "2s"])])),
+        Conflict,
+        "regions[1].round_trip",
+        &["2", "3"],
+    );
     let mut named = group("a", "client", 2);
     named["zones"] = json!(["b"]);
     let error = error_for(json!({"groups": [named, group("b", "balancer", 1)]}));
-    assert_eq!(error, "a group and a zone are both called \"b\"");
+    assert_problem(error, Duplicate, "", &["b"]);
 }
 
 #[test]
@@ -250,8 +260,8 @@ fn byte_order_marks_and_line_endings_are_ignored() {
 #[test]
 fn duplicate_fields_are_rejected() {
     let json = r#"{"name":"a","title":"A","groups":[{"name":"a","kind":"client","config":{"rate":1,"rate":2}}]}"#;
-    let error = Document::from_json(json).expect_err("a duplicate field")[0].to_string();
-    assert_eq!(error, "groups[0].config: duplicate field `rate`");
+    let error = Document::from_json(json).expect_err("a duplicate field").remove(0);
+    assert_problem(error, Duplicate, "groups[0].config", &["rate"]);
 }
 
 #[test]
@@ -263,15 +273,12 @@ fn parameters_stay_within_their_ranges() {
     let document = valid_document(json!({"groups": [group("a", "client", 1)], "dials": parameters}));
     let set = |parameter: &str, value: &str| {
         let set = document.with_settings(&[(parameter.to_owned(), Value::text(value))]);
-        set.map(drop).map_err(|problem| problem.to_string())
+        set.map(drop)
     };
     assert_eq!(set("timeout", "1500ms"), Ok(()));
-    assert_eq!(set("timeout", "40ms"), Err("parameter timeout: expected 1s to 2s, found 40ms".to_owned()));
+    assert_problem(set("timeout", "40ms").unwrap_err(), OutOfRange, "parameter timeout", &["1s", "2s", "40ms"]);
     // The error points at the changed parameter, not elsewhere in the document.
-    assert_eq!(
-        set("rate", "fast"),
-        Err("parameter rate: a client: expected a number from 0 to 50, found \"fast\"".to_owned())
-    );
+    assert_problem(set("rate", "fast").unwrap_err(), InvalidSetting, "parameter rate", &["client", "0", "50", "fast"]);
 }
 
 #[test]
@@ -288,12 +295,13 @@ fn errors_quote_strings_that_resemble_other_types() {
     let error_for = |config: Json| {
         let mut group = group("a", "supervisor", 1);
         group["config"] = config;
-        document(json!({"groups": [group]})).expect_err("a string")
+        document(json!({"groups": [group]})).expect_err("a string").told
     };
     assert!(error_for(json!({"missed": "2s"})).ends_with("from 1 to 20, found \"2s\""));
     assert!(error_for(json!({"replace": "1"})).ends_with("true or false, found \"1\""));
-    let error =
-        document(json!({"groups": [{"name": "a", "kind": "client", "disk": "5ms"}]})).expect_err("not a distribution");
+    let error = document(json!({"groups": [{"name": "a", "kind": "client", "disk": "5ms"}]}))
+        .expect_err("not a distribution")
+        .told;
     assert!(error.contains("as in { constant = … }, found \"5ms\""), "{error}");
     let error = link::read("1~chat.kill~sender-1~5.end").expect_err("no unit").told;
     assert!(error.contains("TIME needs a unit, as in 5s"), "{error}");

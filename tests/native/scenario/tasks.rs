@@ -1,5 +1,6 @@
 //! Lessons whose steps share one run and have tasks.
 
+use faultline::ProblemKind::UnknownName;
 use faultline::player::{Action, Player, Severity, step_parameters};
 use faultline::scenario::{Document, LessonStep};
 use faultline::sim::Time;
@@ -110,6 +111,7 @@ fn a_lesson_action_without_a_target_is_reported_or_rejected() {
     assert!(warnings[0].ends_with(expected), "{warnings:?}");
     let problems = Document::from_toml(&lesson_with_demonstration("[{ act = { kill = { node = \"stoers\" } } }]"))
         .expect_err("a misspelled group");
+    assert_eq!(problems[0].kind, UnknownName);
     assert!(problems[0].to_string().contains("did you mean \"stores\""), "{}", problems[0]);
     let problems =
         Document::from_toml(&lesson_with_demonstration("[{ act = { kill = { node = \"@stoers:store\" } } }]"));

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use faultline::ProblemKind::{Conflict, InvalidConnection, InvalidSetting, UnknownSetting};
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
 
@@ -203,18 +204,40 @@ fn an_impossible_call_is_an_error_at_its_link() {
         ("c", "server", ""),
         ("db", "sql-database", ""),
     ];
-    for (calls, error) in [
-        (&[("a", "clients", "")][..], r#"links[0].call: "a" cannot call "clients": clients only send requests"#),
-        (&[("db", "a", "")], r#"links[0].call: "db" cannot call "a": a database only answers queries"#),
+    for (kind, calls, error) in [
         (
+            InvalidConnection,
+            &[("a", "clients", "")][..],
+            r#"links[0].call: "a" cannot call "clients": clients only send requests"#,
+        ),
+        (
+            InvalidConnection,
+            &[("db", "a", "")],
+            r#"links[0].call: "db" cannot call "a": a database only answers queries"#,
+        ),
+        (
+            InvalidConnection,
             &[("a", "b", ""), ("b", "c", ""), ("c", "a", "")],
             r#"links[0].call: "a" cannot call "b": the calls would form a cycle"#,
         ),
-        (&[("a", "b", "retrys = 1")], r#"links[0].call.retrys: there is no setting "retrys", did you mean "retries"?"#),
-        (&[("a", "b", "retry_ratio = -1")], "links[0].call.retry_ratio: expected a number from 0 to 100"),
-        (&[("clients", "a", "retries = 1")], r#"links[0].call: "clients" uses the same settings for all its calls"#),
+        (
+            UnknownSetting,
+            &[("a", "b", "retrys = 1")],
+            r#"links[0].call.retrys: there is no setting "retrys", did you mean "retries"?"#,
+        ),
+        (
+            InvalidSetting,
+            &[("a", "b", "retry_ratio = -1")],
+            "links[0].call.retry_ratio: expected a number from 0 to 100",
+        ),
+        (
+            Conflict,
+            &[("clients", "a", "retries = 1")],
+            r#"links[0].call: "clients" uses the same settings for all its calls"#,
+        ),
     ] {
-        let problem = Document::from_toml(&document_text(&groups, calls, "")).unwrap_err()[0].to_string();
-        assert!(problem.starts_with(error), "{problem}");
+        let problem = Document::from_toml(&document_text(&groups, calls, "")).unwrap_err().remove(0);
+        assert_eq!(problem.kind, kind, "{problem}");
+        assert!(problem.to_string().starts_with(error), "{problem}");
     }
 }

@@ -311,7 +311,7 @@ fn acknowledging_before_storing_is_caught_and_acknowledging_after_is_not() {
         let run = kill_senders(seed, "before-store");
         detected += u32::from(!run.violations.is_empty());
         for violation in &run.violations {
-            assert!(violation.told.contains("is lost: "), "{}", violation.told);
+            assert_eq!(violation.kind.name(), "lost-message", "{}", violation.told);
             assert!(violation.told.contains("acknowledged by sender-"), "{}", violation.told);
             if seed == 0 {
                 println!("{} {}", violation.at, violation.told);
@@ -342,6 +342,7 @@ fn losing_both_databases_reports_the_lost_messages() {
         assert!(lost >= 32.min(accepted), "{lost} of {accepted}");
         for violation in &run.violations {
             assert_eq!(violation.at, removed_at);
+            assert_eq!(violation.kind.name(), "lost-message");
             assert!(violation.told.contains("was removed") && violation.told.contains("conversation"));
         }
         run.run_until(Micros::secs(20));

@@ -77,7 +77,7 @@ fn a_fencing_token_stops_a_holder_paused_past_its_lease() {
     );
 }
 
-fn violations(document: &str) -> Vec<String> {
+fn violations(document: &str) -> Vec<&'static str> {
     let document = parse_document(document);
     let mut run = Run::new(Rc::new(document), 3).unwrap();
     let mut records = Vec::new();
@@ -85,7 +85,7 @@ fn violations(document: &str) -> Vec<String> {
     let sold =
         records.iter().filter(|record| matches!(record.what, RecordKind::Fact(Event::Lease(LeaseEvent::Sold { .. }))));
     assert!(sold.count() > 2, "tickets are sold");
-    run.violations().iter().map(|violation| violation.told.to_string()).collect()
+    run.violations().iter().map(|violation| violation.kind.name()).collect()
 }
 
 #[test]
@@ -94,10 +94,7 @@ fn rechecking_the_lease_stops_a_paused_holder() {
         .replace("field = \"rate\", value = 0", "field = \"rate\", value = 1");
     assert_eq!(violations(&rechecking), [""; 0]);
     let not_rechecking = rechecking.replace("before-buying", "before-thinking");
-    assert!(
-        violations(&not_rechecking)[0].starts_with("double sale: ticket "),
-        "without the recheck, the ticket is sold twice"
-    );
+    assert_eq!(violations(&not_rechecking)[0], "double-sale", "without the recheck, the ticket is sold twice");
 }
 
 #[test]
@@ -111,14 +108,14 @@ then = [{ hold = { between = ["buyer-1", "box-office-1"], one_way = true } }]
 when.then = [{ happened = { what = "held" } }, { happened = { what = "sold" } }]
 then = [{ release = { between = ["buyer-1", "box-office-1"], one_way = true } }]
 "#;
-    let messages = violations(&two_buyers("lease", "before-buying", 2_000, triggers));
-    assert!(messages[0].starts_with("double sale: ticket "), "{messages:?}");
+    let kinds = violations(&two_buyers("lease", "before-buying", 2_000, triggers));
+    assert_eq!(kinds[0], "double-sale", "{kinds:?}");
     assert_eq!(violations(&two_buyers("fencing-token", "before-buying", 2_000, triggers)), [""; 0]);
     assert_eq!(violations(&two_buyers("compare-and-set", "before-buying", 2_000, triggers)), [""; 0]);
 }
 
 /// A buyer buys every 1.9 s of local time. Its clock is slow, so it overestimates how long its lease lasts.
-fn violations_with_clocks(drift: u32, clocks: &str) -> Vec<String> {
+fn violations_with_clocks(drift: u32, clocks: &str) -> Vec<&'static str> {
     let triggers = format!("[[cues]]\nat = \"50ms\"\nthen = [{clocks}]\n");
     violations(
         &two_buyers("lease", "before-buying", drift, &triggers)
@@ -130,8 +127,8 @@ fn violations_with_clocks(drift: u32, clocks: &str) -> Vec<String> {
 #[test]
 fn slow_holder_clock_needs_a_drift_margin() {
     let slow = "{ clock = { node = \"buyer-1\", drift = -100000 } }";
-    let messages = violations_with_clocks(0, slow);
-    assert!(messages.iter().any(|message| message.starts_with("double sale")), "{messages:?}");
+    let kinds = violations_with_clocks(0, slow);
+    assert!(kinds.contains(&"double-sale"), "{kinds:?}");
     assert_eq!(violations_with_clocks(100_000, slow), [""; 0]);
     assert_eq!(violations_with_clocks(0, "{ heal-all = {} }"), [""; 0], "accurate clocks need no margin");
 }
@@ -139,8 +136,8 @@ fn slow_holder_clock_needs_a_drift_margin() {
 #[test]
 fn fast_grantor_clock_needs_a_drift_margin() {
     let fast = "{ clock = { node = \"lock-service-1\", drift = 200000 } }";
-    let messages = violations_with_clocks(0, fast);
-    assert!(messages.iter().any(|message| message.starts_with("double sale")), "{messages:?}");
+    let kinds = violations_with_clocks(0, fast);
+    assert!(kinds.contains(&"double-sale"), "{kinds:?}");
     assert_eq!(violations_with_clocks(200_000, fast), [""; 0]);
 }
 

@@ -68,18 +68,9 @@ fn swim_detects_crashes_refutes_pauses_and_probes_around_cut_links() {
     }
 }
 
-/// Returns how many of 20 seeds violate the property, and the first violation message.
-fn count_violating_seeds(text: &str) -> (usize, String) {
-    let (mut count, mut first) = (0, String::new());
-    for seed in 1..=20 {
-        let (run, _) = run(text, seed, 60);
-        let messages = violation_messages(&run);
-        if let Some(message) = messages.first() {
-            count += 1;
-            first = if first.is_empty() { message.clone() } else { first };
-        }
-    }
-    (count, first)
+/// Returns the first violation of each of 20 seeds that has one.
+fn first_violations(text: &str) -> Vec<Violation> {
+    (1..=20).filter_map(|seed| run(text, seed, 60).0.violations().first().cloned()).collect()
 }
 
 #[test]
@@ -88,33 +79,32 @@ fn each_injected_bug_is_detected() {
         + &scheduled_action("11.9s", "{ resume = { node = \"m-3\" } }");
     let cut = scheduled_action("10s", "{ cut = { between = [\"m-3\", \"m-5\"] } }");
     let kill = scheduled_action("10s", "{ kill = { node = \"m-3\" } }");
+    let inaccurate: &[&str] = &["false-positive", "premature-declaration", "unrecognized-member"];
     for (config, actions, expected) in [
         // The paused member is removed from the group.
-        ("suspicion = \"none\"", &pause, "accuracy: "),
+        ("suspicion = \"none\"", &pause, inaccurate),
         // The member responds but is still declared failed.
-        ("raising = \"kept\"", &pause, "accuracy: "),
+        ("raising = \"kept\"", &pause, inaccurate),
         // Another member responds on its behalf.
-        ("raising = \"others\"", &pause, "another member incremented it"),
+        ("raising = \"others\"", &pause, &["forged-incarnation"]),
         // No indirect probes are sent.
-        ("suspicion = \"none\", indirect = 0", &cut, "up and reachable the whole time"),
+        ("suspicion = \"none\", indirect = 0", &cut, &["false-positive"]),
         // Two periods without a message are common.
-        ("detector = \"heartbeats\", missed = 2", &pause, "unreachable for only"),
-        ("detector = \"heartbeats\"", &cut, "up and reachable the whole time"),
+        ("detector = \"heartbeats\", missed = 2", &pause, &["premature-declaration"]),
+        ("detector = \"heartbeats\"", &cut, &["false-positive"]),
         // The timeout is so long that no member is ever declared failed.
-        ("detector = \"heartbeats\", missed = 100", &kill, "completeness: m-3 is down"),
-        ("detector = \"phi\", threshold = 1.0, deviation = \"0s\"", &String::new(), "accuracy: "),
+        ("detector = \"heartbeats\", missed = 100", &kill, &["undetected-failure"]),
+        ("detector = \"phi\", threshold = 1.0, deviation = \"0s\"", &String::new(), inaccurate),
     ] {
-        let (count, first) = count_violating_seeds(&member_group(12, &format!("{TIME_BOUNDS}, {config}"), actions));
-        println!("{config}: {count} of 20, {first}");
-        assert!(count > 0 && first.contains(expected), "{config}: {count} of 20, {first}");
+        let violations = first_violations(&member_group(12, &format!("{TIME_BOUNDS}, {config}"), actions));
+        let first = violations.first().expect(config);
+        println!("{config}: {} of 20, {}", violations.len(), first.told);
+        assert!(expected.contains(&first.kind.name()), "{config}: {first:?}");
+        assert!(*actions != kill || first.told.contains("m-3"), "the crashed member is named: {first:?}");
     }
     // Controls for two of these: the cut link is harmless with indirect probes, and also with suspicion.
     for config in ["suspicion = \"none\"", "indirect = 0"] {
-        assert_eq!(
-            count_violating_seeds(&member_group(12, &format!("{TIME_BOUNDS}, {config}"), &cut)),
-            (0, String::new()),
-            "{config}"
-        );
+        assert_eq!(first_violations(&member_group(12, &format!("{TIME_BOUNDS}, {config}"), &cut)), [], "{config}");
     }
 }
 
@@ -149,7 +139,10 @@ fn group_merges_after_a_partition_heals() {
         // With the protocol as published, the halves would never merge.
         let (unmerged, _) = run(&member_group(8, &format!("{TIME_BOUNDS}, reconnect = \"0s\""), &actions), seed, 90);
         assert!(
-            violation_messages(&unmerged).iter().any(|message| message.contains("lists it as faulty")),
+            unmerged
+                .violations()
+                .iter()
+                .any(|found| found.kind.name() == "unrecognized-member" && found.told.ends_with("faulty")),
             "seed {seed}: {:?}",
             violation_messages(&unmerged)
         );
@@ -340,9 +333,6 @@ fn tombstone_prevents_resurrection_of_a_deleted_value() {
     let (with_tombstones, _) = run(&text, 1, 60);
     assert_eq!(violation_messages(&with_tombstones), Vec::<String>::new());
     let (without_tombstones, _) = run(&text.replace("ends =", "deletion = \"nothing\", ends ="), 1, 60);
-    assert!(
-        violation_messages(&without_tombstones)[0].starts_with("resurrected item: p-1"),
-        "{:?}",
-        violation_messages(&without_tombstones)
-    );
+    let first = &without_tombstones.violations()[0];
+    assert_eq!((first.kind.name(), without_tombstones.world.name(first.node)), ("resurrected-item", "p-1"));
 }

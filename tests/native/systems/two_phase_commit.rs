@@ -123,8 +123,9 @@ when.happened = { what = "voted-yes", count = 2 }
 then = [{ cut = { between = ["coordinator-1", "bank-2"], one_way = true } }]
 "#;
     let (run, _) = run_document(&one_transfer("abort-alone", "forced", triggers), 3);
-    let message = &run.violations()[0].told;
-    assert!(message.starts_with("AC1: bank-2 decides Abort on T1 of coordinator-1, but"), "{message}");
+    let violation = &run.violations()[0];
+    assert_eq!((violation.kind.name(), run.world.name(violation.node)), ("decisions-differ", "bank-2"));
+    assert!(violation.told.contains("Abort on T1 of coordinator-1"), "{violation:?}");
 }
 
 /// Runs a document with its own seed.

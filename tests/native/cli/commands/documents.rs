@@ -53,3 +53,22 @@ fn check_prints_one_line_per_error() {
         assert!(stderr.starts_with("faultline: -: ") && stderr.contains(expected), "{input:?} gave {stderr}");
     }
 }
+
+#[test]
+fn check_prints_the_kind_and_location_of_each_problem_as_json() {
+    let check = |input: &str| run_with_stdin(&["check", "-", "--json"], input);
+    assert_eq!(json(&check(TWO_CLIENTS)), serde_json::json!({ "file": "-", "errors": [], "warnings": [] }));
+    for (input, code, list, kind, at) in [
+        (&*TWO_CLIENTS.replace("loss = 0.5", "loss = 5"), 2, "errors", "out-of-range", "links[0].loss"),
+        ("", 2, "errors", "empty", ""),
+        ("name = ", 2, "errors", "syntax", "line 1"),
+        ("graph LR\na --> b\nend", 2, "errors", "syntax", "line 3"),
+        ("graph LR\nusers --> api\napi --> users", 0, "warnings", "skipped", "line 3"),
+    ] {
+        let output = check(input);
+        assert_eq!(output.code, code, "{input}");
+        let problem = &output.json()[list][0];
+        assert_eq!(keys(problem), ["at", "kind", "message"]);
+        assert_eq!([&problem["kind"], &problem["at"]], [kind, at], "{input}");
+    }
+}

@@ -13,8 +13,8 @@ fn run_prints_digest_messages_metrics_and_checks() {
     }
     let run = json(&faultline(&["run", "chat", "--until", "5s", "--json"]));
     let expected_keys = [
-        "acts", "checks", "digest", "events", "halted", "measures", "messages", "name", "records", "revision", "seed",
-        "settings", "skipped", "steps", "title", "until", "warnings",
+        "acts", "checks", "digest", "events", "halted", "measures", "messages", "name", "problems", "records",
+        "revision", "seed", "settings", "skipped", "steps", "title", "until", "warnings",
     ];
     assert_eq!(keys(&run), expected_keys);
     assert_eq!(run["digest"].as_str().unwrap().len(), 16);
@@ -114,8 +114,8 @@ fn violated_property_exits_1() {
     let result: Json = result.json();
     let check = &result["checks"][0];
     assert_eq!((&check["holds"], check["violations"].as_u64() > Some(0)), (&false.into(), true));
-    assert_eq!(keys(&check["first"]), ["at", "evidence", "node", "record", "told"]);
-    assert!(check["first"]["told"].as_str().unwrap().contains("is lost"), "{check}");
+    assert_eq!(keys(&check["first"]), ["at", "evidence", "kind", "node", "record", "told"]);
+    assert_eq!(check["first"]["kind"], "lost-message", "{check}");
     // The same crashes, but a write is acknowledged only once it is on two disks.
     assert_eq!(run("acknowledge=after-store").code, 0);
     let output = run_with_stdin(

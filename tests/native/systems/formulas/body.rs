@@ -80,6 +80,5 @@ fn duplicated_blood_is_detected() {
     run.run_until(Time(60_000_000), &mut ());
     let violation = run.violations().first().expect("a violation");
     assert_eq!(&*violation.check, "flows");
-    // Only the text distinguishes excess inflow from an unbalanced ledger.
-    assert!(violation.told.contains("than were sent"), "{}", violation.told);
+    assert_eq!(violation.kind.name(), "excess-inflow", "{}", violation.told);
 }

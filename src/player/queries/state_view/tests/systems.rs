@@ -139,7 +139,7 @@ fn skipped_records_are_marked_when_the_check_finds_them() {
     let skips = |policy: &str| {
         let player = open(&format!("log.with~commits~{policy}.with~rate~15.kill~consumer-1~6s.at~11s"));
         let is_violated =
-            player.timeline().run().violations().iter().any(|violation| violation.told.contains("skipped"));
+            player.timeline().run().violations().iter().any(|violation| violation.kind.name() == "skipped-record");
         (is_violated, text(&panel(&player, "partitions")).contains("skipped"))
     };
     assert_eq!([skips("before"), skips("after")], [(true, true), (false, false)]);
