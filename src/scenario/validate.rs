@@ -374,7 +374,8 @@ impl Document {
         }
         if field.is_none() {
             let names = &mut kind.fields().iter().map(|field| kind.setting_name(field.name));
-            reader.report_unknown_in("field", &tr!("{} setting", kind.name), &parameter.field, names);
+            let unknown = Problem::unknown("", &tr!("{} setting", kind.name), &parameter.field, names);
+            reader.report_in(ProblemKind::UnknownSetting, "field", &unknown.told);
         }
     }
 

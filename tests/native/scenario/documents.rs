@@ -289,7 +289,7 @@ fn errors_give_their_location_and_suggest_the_right_name() {
             &["did you mean \"chat\""],
         ),
         (
-            UnknownName,
+            UnknownSetting,
             "field = \"rate\"\nmin",
             "field = \"rat\"\nmin",
             "dials[0].field",
