@@ -4,7 +4,7 @@ pub(super) mod json;
 
 use crate::sim::{read_flag, read_number, read_whole};
 
-use super::{Problem, ProblemKind};
+use super::Problem;
 
 /// The maximum depth of nested lists and objects, so that untrusted input cannot exhaust the stack. For JSON, this is
 /// the limit that `serde_json` enforces.
@@ -95,7 +95,7 @@ impl Tree {
         text.parse::<toml::Table>().map(convert_table).map_err(|error| {
             let line =
                 error.span().map_or(1, |range| 1 + text.bytes().take(range.start).filter(|b| *b == b'\n').count());
-            Problem::of(ProblemKind::Syntax, format!("line {line}"), error.message())
+            Problem::of(super::ProblemKind::Syntax, format!("line {line}"), error.message())
         })
     }
 
