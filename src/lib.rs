@@ -46,6 +46,7 @@ pub mod common;
 mod compat;
 #[doc(hidden)]
 pub mod editor;
+mod js;
 #[doc(hidden)]
 pub mod link;
 #[doc(hidden)]

@@ -1,7 +1,7 @@
 //! Component kinds: what documents, the palette and the editor know about a component before it is placed.
 
 use crate::i18n::Phrase;
-use crate::sim::{Component, ComponentFactory, Config, Field, Machine, SortedMap, Template, Value};
+use crate::sim::{Component, ComponentFactory, Config, Field, Machine, Naming, SortedMap, Template, Value};
 
 use super::names::{Spelling, StandardNames};
 use super::role::formatted_role;
@@ -116,6 +116,9 @@ pub struct KindInfo {
     pub(crate) formatted_role: Option<fn(&Node) -> Option<Phrase>>,
     /// Whether it replays a process of a recorded trace.
     pub(crate) is_replayer: bool,
+    /// Whether it is useful only in a scenario that has code.
+    pub(crate) needs_code: bool,
+    pub(crate) naming: Naming,
 }
 
 /// Settings by name, as a document gives them.
@@ -163,6 +166,8 @@ impl KindInfo {
             load_source: None,
             formatted_role: None,
             is_replayer: false,
+            needs_code: false,
+            naming: Naming::Numbered,
         }
     }
 
@@ -220,6 +225,11 @@ impl KindInfo {
         KindInfo { formatted_role: Some(formatted_role::<C>), ..self }
     }
 
+    /// Declares that the kind runs the scenario's code or talks to it. Code addresses nodes by name.
+    pub(crate) const fn for_code(self, naming: Naming) -> KindInfo {
+        KindInfo { needs_code: true, naming, ..self }
+    }
+
     pub(crate) const fn replayer(self) -> KindInfo {
         KindInfo { is_replayer: true, ..self }
     }
@@ -246,9 +256,9 @@ impl KindInfo {
         if is_acronym || self.has_proper_name { self.title.to_owned() } else { self.title.to_lowercase() }
     }
 
-    /// Returns whether users can place this kind. A trace replayer would do nothing without its trace.
+    /// Returns whether users can place this kind. Some would do nothing without a trace or code.
     pub fn is_placeable(&self) -> bool {
-        !self.is_replayer
+        !self.is_replayer && !self.needs_code
     }
 
     /// Declares how the kind explains that it, or one of its settings, has no effect.
@@ -294,7 +304,9 @@ impl KindInfo {
             let (field, value) = self.spell_setting(field, value, Spelling::Released);
             released.insert(field, value);
         }
-        (self.build)(name, prefix, self.name, machine, &released)
+        let mut template = (self.build)(name, prefix, self.name, machine, &released)?;
+        template.naming = self.naming;
+        Ok(template)
     }
 }
 

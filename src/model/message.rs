@@ -89,6 +89,10 @@ macro_rules! define_message {
             pub(crate) fn label(&self) -> String {
                 match self { $(Message::$variant(message) => WireMessage::label(message),)* }
             }
+            /// Returns the line of a user's program that sent it.
+            pub(crate) fn sent_at(&self) -> Option<&crate::js::Location> {
+                match self { $(Message::$variant(message) => message.sent_at(),)* }
+            }
             /// One line for tooltips and logs.
             pub fn summary(&self) -> String {
                 match self { $(Message::$variant(message) => message.summary(),)* }

@@ -16,6 +16,7 @@ mod metric;
 pub mod names;
 mod operation_step;
 pub(crate) mod preset;
+pub(crate) mod program;
 mod registry;
 mod role;
 pub mod state;

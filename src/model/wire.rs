@@ -78,6 +78,10 @@ pub trait WireMessage: Clone + Hash + Debug + 'static {
     fn summary(&self) -> String {
         summarize(&self.readable_fields())
     }
+    /// Returns the line of a user's program that sent it.
+    fn sent_at(&self) -> Option<&crate::js::Location> {
+        None
+    }
     /// Whether it holds a copy of `item`.
     fn carries(&self, item: ItemId) -> bool {
         let _ = item;

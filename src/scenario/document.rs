@@ -3,13 +3,13 @@
 
 use crate::common::calls::why_cannot_call;
 use crate::model::{KindInfo, Settings, find_kind};
-use crate::sim::{Discipline, Dist, Micros, SortedMap, Time};
+use crate::sim::{Discipline, Dist, Micros, Naming, SortedMap, Time};
 use crate::trace::Stat;
 
 use super::schema::{keyword_schema, schema};
 use super::{
-    Answer, Challenge, CheckRule, Condition, FaultPlan, Measurement, Screen, SimAction, StepAction, StepResult,
-    StepSetup, UnresolvedAction,
+    Answer, Challenge, CheckRule, Code, Condition, Exercise, FaultPlan, Measurement, Nemesis, Screen, SimAction,
+    StepAction, StepResult, StepSetup, UnresolvedAction,
 };
 
 schema! {
@@ -54,6 +54,12 @@ schema! {
         pub vitals: Vec<ChartSpec> [silent],
         /// The guided lesson.
         pub lesson: Option<Lesson> [silent],
+        /// The JavaScript program that the nodes of kind `program` run.
+        pub code: Option<Code> [silent],
+        /// A task that the reader solves by changing the code.
+        pub exercise: Option<Exercise> [silent],
+        /// The random faults with which the scenario is tested on many seeds.
+        pub nemesis: Option<Nemesis> [silent],
         /// The ways in which this model is simpler than real systems.
         pub simplifications: Vec<Simplification> [silent],
     }
@@ -103,7 +109,7 @@ impl Document {
             return shown;
         }
         // `api-db-1` belongs to `api-db`, not to `api`.
-        let matching = || self.groups.iter().filter(|group| is_member_name(target, group.node_prefix()));
+        let matching = || self.groups.iter().filter(|group| group.naming().matches(group.node_prefix(), target));
         let longest = matching().map(|group| group.node_prefix().len()).max();
         matching().filter(|group| Some(group.node_prefix().len()) == longest).collect()
     }
@@ -227,7 +233,11 @@ impl Group {
     }
 
     pub(super) fn matches_released_name(&self, name: &str) -> bool {
-        self.name == name || is_member_name(name, self.node_prefix())
+        self.name == name || self.naming().matches(self.node_prefix(), name)
+    }
+
+    pub(crate) fn naming(&self) -> Naming {
+        find_kind(&self.kind).map_or(Naming::Numbered, |kind| kind.naming)
     }
 
     pub(super) fn node_prefix(&self) -> &str {
@@ -237,7 +247,7 @@ impl Group {
 
 /// Returns whether `name` has the form `prefix-…` of a generated member name.
 pub(crate) fn is_member_name(name: &str, prefix: &str) -> bool {
-    name.strip_prefix(prefix).is_some_and(|rest| rest.starts_with('-'))
+    Naming::Numbered.matches(prefix, name)
 }
 
 schema! {

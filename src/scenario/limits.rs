@@ -20,6 +20,10 @@ pub const MAX_CONDITIONS: usize = 1_000;
 pub const MAX_TEXT_CHARS: usize = 4_000;
 /// The maximum length of a recorded process's name, in characters.
 pub const MAX_PROCESS_NAME_CHARS: usize = 160;
+/// The maximum number of initial nodes that run code or talk to it.
+pub const MAX_CODE_NODES: u32 = 64;
+/// The maximum number of seeds on which an exercise is checked.
+pub const MAX_SEEDS: u32 = 1_000;
 
 /// Returns an error message if a name is invalid.
 pub(crate) fn name_error(name: &str) -> Option<String> {

@@ -14,6 +14,7 @@
 mod action;
 mod builtin;
 mod checker;
+mod code;
 mod commands;
 mod condition;
 #[cfg(test)]
@@ -54,6 +55,7 @@ pub use builtin::{
 #[cfg(target_arch = "wasm32")]
 pub(crate) use builtin::{is_download, set_downloads};
 pub use checker::MAX_PENDING_DEADLINES;
+pub use code::{Code, Exercise, Nemesis, NemesisFault};
 pub use commands::profile_between;
 pub use condition::{
     Condition, ConditionWatcher, EvalContext, MAX_CONDITION_DEPTH, POLL_INTERVAL, RunPosition, STATES,

@@ -1,8 +1,10 @@
 //! Builds the engine's inputs from a document: the node templates, with their links, and the zone table.
 
+use std::any::Any;
 use std::rc::Rc;
 
 use crate::common::calls::call_settings_kind;
+use crate::js::Program;
 use crate::model::names::Spelling;
 use crate::model::{CallRole, KINDS, KindInfo, Message, Settings, find_kind};
 use crate::sim::{LinkProfile, MAX_ZONES, Machine, Micros, Template, Zone, Zones};
@@ -16,6 +18,7 @@ impl Document {
     /// Returns the first invalid kind or setting. A validated document never fails.
     pub fn templates(&self) -> Result<Vec<Template<Message>>, Problem> {
         let mut templates = Vec::new();
+        let program = self.code.as_ref().map(|code| Rc::new(Program::new(code.sources())) as Rc<dyn Any>);
         for (index, group) in self.groups.iter().enumerate() {
             let path = |field: &str| format!("groups[{index}].{field}");
             let kind = find_kind(&group.kind).ok_or_else(|| {
@@ -29,6 +32,7 @@ impl Document {
                     error.told,
                 )
             })?;
+            template.program = program.clone();
             template.zones = self.zones_of(group);
             templates.push(template);
         }

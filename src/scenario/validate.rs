@@ -2,6 +2,7 @@
 
 mod actions;
 mod calls;
+mod code;
 mod lesson;
 mod properties;
 mod zones;
@@ -51,6 +52,7 @@ impl Document {
             return reader.problems;
         }
         reader.for_each_item("load", self.load.len(), &mut |reader, index| self.check_load(&self.load[index], reader));
+        self.check_code(&mut reader);
         let added = self.added_node_names();
         let is_known_name = |name: &str| self.is_possible_name(name, &added);
         reader.for_each_item("checks", self.checks.len(), &mut |reader, index| {

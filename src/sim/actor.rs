@@ -211,6 +211,7 @@ pub(super) enum Effect<P: Payload> {
 /// A handler's environment: the state that it borrows from the engine, and its effect queue.
 pub(super) struct HandlerEnv<'a, P: Payload> {
     pub id: NodeId,
+    pub labels: &'a Rc<Vec<super::world::NodeLabel>>,
     pub template: u32,
     pub now: Time,
     pub rotation: Rotation,
@@ -253,6 +254,14 @@ struct BootCount {
 impl<'a, C: Component> Context<'a, C> {
     pub fn id(&self) -> NodeId {
         self.env.id
+    }
+    /// Returns this node's released name.
+    pub(crate) fn name(&self) -> &'a Rc<str> {
+        self.name_of(self.env.id)
+    }
+    /// Returns the released name of a peer or a sender.
+    pub(crate) fn name_of(&self, node: NodeId) -> &'a Rc<str> {
+        &self.env.labels[node.0 as usize].released
     }
     /// The template that this node was made from: its group.
     pub fn template(&self) -> u32 {

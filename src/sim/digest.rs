@@ -59,7 +59,7 @@ impl Default for Digest {
 
 impl Digest {
     /// Returns the hash of one value.
-    pub(super) fn of(value: &(impl Hash + ?Sized)) -> u64 {
+    pub(crate) fn of(value: &(impl Hash + ?Sized)) -> u64 {
         let mut digest = Digest::default();
         value.hash(&mut digest);
         digest.finish()

@@ -18,6 +18,7 @@ mod dist;
 mod link;
 mod mapped_port;
 mod memory;
+mod naming;
 mod node;
 mod number;
 mod peers;
@@ -49,6 +50,7 @@ pub use dist::{Dist, MAX_QUANTILES, OptionalDist};
 pub use link::{Link, LinkProfile, MAX_BANDWIDTH};
 pub(crate) use mapped_port::{MappedPort, PortMapping};
 pub use memory::{MemoryUsage, RC_HEADER_BYTES};
+pub(crate) use naming::Naming;
 pub(crate) use node::Rotation;
 pub use node::{
     ComponentFactory, Discipline, DiskState, Machine, MessageView, Node, NodeId, QueueState, Status, Template,

@@ -128,6 +128,9 @@ pub struct Template<P: Payload> {
     pub links: Vec<(u32, Rc<LinkProfile>)>,
     /// The templates that its nodes call, each with the settings of those calls. Only components read it.
     pub calls: Vec<(u32, SortedMap<String, Value>)>,
+    pub(crate) naming: super::Naming,
+    /// The code that its nodes run, if the scenario supplies it. Only components read it.
+    pub(crate) program: Option<Rc<dyn std::any::Any>>,
     factory: Box<dyn Fn() -> Box<dyn Actor<P>>>,
 }
 
@@ -182,6 +185,8 @@ impl<P: Payload> Template<P> {
             zones: Vec::new(),
             links: Vec::new(),
             calls: Vec::new(),
+            naming: super::Naming::Numbered,
+            program: None,
             factory,
         }
     }

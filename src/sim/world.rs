@@ -4,6 +4,8 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
+pub(super) use topology::NodeLabel;
+
 use super::actor::{Actor, Effect, EnvRef, HandlerEnv};
 use super::node::OverdueEvent;
 use super::{
@@ -442,6 +444,7 @@ impl<P: Payload> World<P> {
             node.handler_calls = node.handler_calls.wrapping_add(1);
             let mut env = HandlerEnv {
                 id,
+                labels: &self.names,
                 template: node.template,
                 now,
                 rotation: node.rotation,

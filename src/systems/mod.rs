@@ -19,6 +19,7 @@ pub mod kv;
 pub mod lease;
 pub mod log;
 pub mod logical_clocks;
+pub(crate) mod maelstrom;
 pub mod membership;
 pub mod merkle;
 pub mod mmo;
@@ -72,6 +73,7 @@ macro_rules! entries {
             lease { messages: Lease(protocol::Message) = 16, Sale(protocol::SaleMessage) = 17; events: Lease(protocol::LeaseEvent); }
             log { messages: Log(protocol::Message) = 42; events: Log(protocol::LogEvent); }
             logical_clocks { messages: Branch(protocol::Message) = 39; events: Branch(protocol::BankEvent); }
+            maelstrom { messages: Maelstrom(protocol::Message) = 46; events: Program(protocol::ProgramEvent); }
             membership { messages: Swim(swim::Message) = 14, Heartbeats(heartbeats::Message) = 15; }
             merkle { messages: AntiEntropy(protocol::Message) = 43; }
             mmo {

@@ -13,9 +13,10 @@ use faultline::model::KINDS;
 const LAYERS: &[(&str, &[&[&str]])] = &[
     ("i18n", &[]),
     ("sim", &[]),
+    ("js", &[&["sim"]]),
     ("model", &[MODEL]),
     ("common", &[&["sim", "model"]]),
-    ("systems", &[&["sim", "model", "common"]]),
+    ("systems", &[&["sim", "js", "model", "common"]]),
     ("check", &[&["sim", "model", "common"]]),
     ("trace", &[MODEL]),
     ("scenario", &[MODEL, &["trace"]]),
@@ -37,7 +38,7 @@ const LAYERS: &[(&str, &[&[&str]])] = &[
 /// The entry points, which are not modules of the library.
 const BINARIES: &[&str] = &["src/main.rs", "src/embed.rs"];
 
-const MODEL: &[&str] = &["i18n", "sim", "model", "common", "systems", "check"];
+const MODEL: &[&str] = &["i18n", "sim", "js", "model", "common", "systems", "check"];
 const BELOW_PLAYER: &[&str] = &["trace", "scenario", "editor", "timeline", "scene", "views", "link"];
 
 /// The path prefixes outside `src/systems` that may name a system.
@@ -311,8 +312,9 @@ fn check_determinism(path: &str, text: &str) -> Vec<Finding> {
     // What a test reads or prints changes no run.
     let is_test = path.ends_with("/tests.rs");
     // The catalog of translations is global, and `translations.rs` checks that no run depends on it. So is the page's
-    // store of built-in documents, which are constants.
-    let is_global = path == "src/i18n.rs" || path == "src/scenario/builtin/downloads.rs";
+    // store of built-in documents, which are constants, and the set of interned message types.
+    let is_global =
+        ["src/i18n.rs", "src/scenario/builtin/downloads.rs", "src/systems/maelstrom/intern.rs"].contains(&path);
     if top_level_module(path).is_none_or(|module| IO_MODULES.contains(&module)) || is_global || is_test {
         return Vec::new();
     }

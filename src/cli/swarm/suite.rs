@@ -164,7 +164,7 @@ fn with_each_partition(document: &Document, spec: &EveryPartition) -> Result<Vec
     let at = Some(Time(Micros::parse(&spec.at)?.0));
     let mut splits: Vec<Vec<Vec<String>>> = vec![Vec::new()];
     for ordinal in 1..=group.count {
-        let name = format!("{}-{ordinal}", group.prefix.as_ref().unwrap_or(&group.name));
+        let name = group.naming().name(group.prefix.as_ref().unwrap_or(&group.name), ordinal);
         // The next member joins each existing side in turn, or starts a new one.
         let placements = |sides: &Vec<Vec<String>>| {
             let join = |side: usize| {

@@ -380,7 +380,8 @@ pub fn palette(document: &Document) -> Vec<(MenuEntry, &'static str)> {
         (MenuEntry { group: group.to_owned(), label, key: None, action, idle: None }, description)
     };
     let group_entries = document.groups.iter().filter_map(|group| {
-        let kind = crate::model::find_kind(&group.kind).filter(|kind| kind.is_placeable())?;
+        let kind = crate::model::find_kind(&group.kind)
+            .filter(|kind| !kind.is_replayer && kind.naming != crate::sim::Naming::Singleton)?;
         let same_kind_count = document.groups.iter().filter(|other| other.kind == group.kind).count();
         let label = match same_kind_count {
             1 => tr!("{} (new member)", kind.title),

@@ -11,7 +11,7 @@ use super::{HaltReason, MAX_LINKS, MAX_LINKS_PER_NODE, MAX_NODES, ScheduledEvent
 
 /// A node's name, group and zone. They outlive the node, because records still refer to it.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct NodeLabel {
+pub(in crate::sim) struct NodeLabel {
     /// The display name.
     pub name: Rc<str>,
     /// The name in digests, links and JSON.
@@ -264,7 +264,7 @@ impl<P: Payload> World<P> {
         let first = self.templates.iter().position(|other| other.prefix == prefix).unwrap_or(template as usize);
         loop {
             self.last_ordinals[first] += 1;
-            let name = format!("{prefix}-{}", self.last_ordinals[first]);
+            let name = self.templates[template as usize].naming.name(&prefix, self.last_ordinals[first]);
             if !self.explicit_names.iter().any(|taken| **taken == *name) {
                 return Rc::from(name);
             }

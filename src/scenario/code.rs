@@ -1,0 +1,70 @@
+//! The parts of a document for nodes that users write: their code, an exercise, and the faults that test a solution.
+
+use crate::js::Sources;
+use crate::sim::{Micros, SortedMap, Time};
+
+use super::schema::{keyword_schema, schema};
+
+schema! {
+    /// A JavaScript program.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct Code {
+        /// The path of the file that each node runs.
+        pub main: String = "main.js".to_owned(),
+        /// The text of each file, by its relative path.
+        pub files: SortedMap<String, String>,
+    }
+}
+
+impl Code {
+    pub(crate) fn sources(&self) -> Sources {
+        let files = self.files.iter().map(|(path, text)| (path.clone(), text.clone())).collect();
+        Sources { main: self.main.clone(), files }
+    }
+}
+
+schema! {
+    /// A programming exercise. It is solved if the scenario's properties hold on every seed.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct Exercise {
+        /// The task. Blank lines separate paragraphs, of which the first is always shown. Backticks mark code.
+        pub task: String,
+        /// The hints, which the reader opens one at a time.
+        pub hints: Vec<String> [silent],
+        /// The number of seeds on which a solution is checked, counted from the scenario's seed.
+        pub seeds: u32 = 20,
+    }
+}
+
+crate::choice! {
+    /// A fault that a nemesis injects and later repairs.
+    #[non_exhaustive]
+    pub enum NemesisFault {
+        /// A network partition of varying shape between the targets.
+        Partition = "partition",
+        /// A target crashes, and restarts with its disk.
+        Kill = "kill",
+        /// A target pauses and resumes.
+        Pause = "pause",
+    }
+}
+
+keyword_schema!(NemesisFault);
+
+schema! {
+    /// Random faults for a test on many seeds. They replace the scheduled events, and a failure is shrunk to those it needs.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct Nemesis {
+        /// The kinds of fault. With none, the seeds run without faults.
+        pub faults: Vec<NemesisFault> [silent],
+        /// The group whose nodes are hit.
+        pub group: String,
+        /// The mean time between the start of a fault and its repair, and from there to the next fault.
+        pub interval: Micros = Micros::secs(10),
+        /// The time by which every fault is repaired.
+        pub until: Time,
+    }
+}
