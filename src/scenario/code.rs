@@ -62,7 +62,8 @@ schema! {
         pub faults: Vec<NemesisFault> [silent],
         /// The group whose nodes are hit.
         pub group: String,
-        /// The mean time between the start of a fault and its repair, and from there to the next fault.
+        /// The mean time between the start of a fault and its repair, and from there to the next fault. It is adjusted
+        /// so that a run has from 2 to 50 partitions, and as many rounds of kills or pauses.
         pub interval: Micros = Micros::secs(10),
         /// The time by which every fault is repaired.
         pub until: Time,

@@ -72,7 +72,7 @@ pub use lesson::{
     Answer, Challenge, LessonTool, Measurement, Screen, ScriptedAction, StepAction, StepResult, StepSetup, ValueUnit,
 };
 pub use limits::MAX_DOCUMENT_BYTES;
-pub(crate) use limits::name_error;
+pub(crate) use limits::{MAX_LIST_LEN, name_error};
 pub use parameters::parameter_range;
 pub use problem::{Problem, is_invisible};
 pub use problem_kind::ProblemKind;

@@ -4,22 +4,23 @@
 use std::rc::Rc;
 
 use crate::model::{Glyph, OverallVerdict, Violation, find_kind};
+#[cfg(not(target_arch = "wasm32"))]
+use crate::scenario::Run;
 use crate::scenario::{Document, FaultKind, MAX_PLANS, Problem, SimAction};
 use crate::sim::{Dist, Micros, PlainNumber, RngPurpose, RngStream, Time, Value};
 
-use super::{Cursor, Moment, TimedAction, Timeline};
+use super::shrink::{Fault, Shrinker, TIME_GRID_MICROS};
+use super::{Cursor, Moment, TimedAction, Timeline, nemesis};
 
 /// The default number of runs of a search.
 pub const MAX_RUNS: u32 = 300;
 /// The number of concurrent faults rises by one after this many runs, cycling from 1 to [`MAX_CONCURRENT_FAULTS`].
 const RUNS_PER_LEVEL: u32 = 100;
 const MAX_CONCURRENT_FAULTS: u32 = 3;
-/// A run lasts for the scenario's length, but at most this long.
+/// Without a nemesis, a run lasts for the scenario's length, but at most this long.
 const MAX_RUN_DURATION: Micros = Micros::secs(60);
 /// The mean number of faults per run, before the concurrency limit is applied.
 const MEAN_FAULTS_PER_RUN: u64 = 8;
-/// Fault times are multiples of this many microseconds, to keep the resulting link readable.
-const TIME_GRID_MICROS: u64 = 100_000;
 /// While shrinking, a violation up to this much later still counts as the same one.
 const SHRINK_SLACK: Micros = Micros::secs(2);
 /// The injected faults: recoverable ones that every real system must tolerate.
@@ -32,8 +33,12 @@ struct Target {
     is_client: bool,
 }
 
-/// The actions that start a fault and, unless it is too late, end it.
-type Fault = Vec<TimedAction>;
+enum FaultSource {
+    /// Crashes, isolation and pauses, in addition to the scheduled events.
+    Random(Vec<Target>),
+    /// The faults of the document's nemesis, if it has one, on these nodes. They replace the scheduled events.
+    Nemesis(Vec<String>),
+}
 
 /// A running or finished fault search.
 pub struct FaultSearch {
@@ -43,15 +48,18 @@ pub struct FaultSearch {
     settings: Vec<(String, Value)>,
     /// The user's edits to the system, which every run replays.
     edits: Vec<TimedAction>,
-    targets: Vec<Target>,
+    source: FaultSource,
     until: Time,
     runs: u32,
+    max_runs: u32,
     inconclusive_runs: u32,
+    /// The seed of the first inconclusive run, and the reason.
+    pub(super) first_inconclusive: Option<(u64, String)>,
     untriggered: UntriggeredChecks,
     /// The run in progress, and its faults.
     timeline: Timeline,
     faults: Vec<Fault>,
-    shrinking: Option<ShrinkState>,
+    shrinking: Option<Shrinker>,
     finished: bool,
 }
 
@@ -85,16 +93,6 @@ pub(crate) struct PassedRun {
     pub untriggered: Vec<String>,
 }
 
-/// The state of shrinking: a violation and the smallest set of faults known to cause it.
-struct ShrinkState {
-    violation: Violation,
-    faults: Vec<Fault>,
-    /// The index of the fault that the current run omits.
-    omitted: usize,
-    /// Whether this pass removed a fault. If so, others may have become unnecessary, and another pass follows.
-    removed_any: bool,
-}
-
 /// A run that violates a property, with the faults that cause the violation.
 #[derive(Clone, Debug)]
 pub struct Counterexample {
@@ -111,12 +109,19 @@ pub struct Counterexample {
 }
 
 impl Counterexample {
+    /// Describes one of `faults`.
+    pub(crate) fn describe_fault(&self, fault: &TimedAction) -> String {
+        let document = &self.moment.document;
+        let attacked = document.nemesis.as_ref().map(|nemesis| &nemesis.group);
+        match document.groups.iter().find(|group| Some(&group.name) == attacked) {
+            Some(group) => nemesis::describe_fault(fault, &self.moment.acts, &group.name, group.count as usize),
+            None => tr!("{} at {} s", fault.act.describe_for(document), PlainNumber(fault.at.0 as f64 / 1e6)),
+        }
+    }
+
     /// Describes the necessary faults in a sentence.
     pub fn describe(&self) -> String {
-        let describe_fault = |fault: &TimedAction| {
-            tr!("{} at {} s", fault.act.describe_for(&self.moment.document), PlainNumber(fault.at.0 as f64 / 1e6))
-        };
-        let descriptions: Vec<String> = self.faults.iter().map(describe_fault).collect();
+        let descriptions: Vec<String> = self.faults.iter().map(|fault| self.describe_fault(fault)).collect();
         match descriptions.len() {
             _ if !self.fewest => {
                 tr!("The violation follows these faults, but fewer may be enough: {}.", descriptions.join(", "))
@@ -130,10 +135,20 @@ impl Counterexample {
 
 impl FaultSearch {
     /// Starts a search with the scenario, parameters and edits of `moment`. Manually injected faults are left out.
+    /// If the scenario has a nemesis, it supplies the faults, and the scheduled events are left out too.
     ///
     /// # Errors
     /// Fails if the document is invalid or a setting matches none of its parameters.
     pub fn new(moment: &Moment) -> Result<FaultSearch, Problem> {
+        FaultSearch::start(moment, moment.document.nemesis.is_some(), MAX_RUNS)
+    }
+
+    /// Starts a search of `seeds` runs with no faults but the nemesis's, and no scheduled events.
+    pub(crate) fn over_seeds(moment: &Moment, seeds: u32) -> Result<FaultSearch, Problem> {
+        FaultSearch::start(moment, true, seeds)
+    }
+
+    fn start(moment: &Moment, uses_nemesis: bool, max_runs: u32) -> Result<FaultSearch, Problem> {
         let (mut settings, mut edits) = (moment.settings.clone(), Vec::new());
         for timed in &moment.acts {
             match &timed.act {
@@ -148,19 +163,34 @@ impl FaultSearch {
         }
         let timeline = Timeline::new(moment.document.clone(), moment.seed, settings.clone())?;
         let world = &timeline.run().world;
-        let targets = world.nodes().filter_map(|(_, node)| {
-            let kind = find_kind(node.kind).filter(|kind| !kind.is_test_harness)?;
-            Some(Target { name: world.released_name(node.id).into(), is_client: kind.glyph == Glyph::Client })
-        });
+        let mut document = moment.document.clone();
+        let (source, duration) = if uses_nemesis {
+            Rc::make_mut(&mut document).cues.clear();
+            let attacked = document.nemesis.as_ref().map(|nemesis| &nemesis.group);
+            let group = document.groups.iter().position(|group| Some(&group.name) == attacked);
+            let members = group.map_or(&[][..], |group| world.members(group));
+            (
+                FaultSource::Nemesis(members.iter().map(|id| world.released_name(*id).to_owned()).collect()),
+                document.length,
+            )
+        } else {
+            let targets = world.nodes().filter_map(|(_, node)| {
+                let kind = find_kind(node.kind).filter(|kind| !kind.is_test_harness)?;
+                Some(Target { name: world.released_name(node.id).into(), is_client: kind.glyph == Glyph::Client })
+            });
+            (FaultSource::Random(targets.collect()), document.length.min(MAX_RUN_DURATION))
+        };
         let mut search = FaultSearch {
-            document: moment.document.clone(),
+            document,
             first_seed: moment.seed,
             settings,
             edits,
-            targets: targets.collect(),
-            until: Time(moment.document.length.0.min(MAX_RUN_DURATION.0)),
+            source,
+            until: Time(duration.0),
             runs: 0,
+            max_runs,
             inconclusive_runs: 0,
+            first_inconclusive: None,
             untriggered: UntriggeredChecks::default(),
             timeline,
             faults: Vec::new(),
@@ -199,6 +229,7 @@ impl FaultSearch {
     pub(crate) fn describe_runs(&self, runs: u32, last: u32) -> String {
         let duration = Micros(self.until.0);
         match last.div_ceil(RUNS_PER_LEVEL).clamp(1, MAX_CONCURRENT_FAULTS) {
+            _ if self.uses_nemesis() => tr!("{runs} runs of {duration}, with the scenario's own faults"),
             1 => tr!("{runs} runs of {duration}, with one fault at a time"),
             count => tr!("{runs} runs of {duration}, with up to {count} faults at a time"),
         }
@@ -214,26 +245,26 @@ impl FaultSearch {
         if self.finished {
             return true;
         }
-        let until = self.shrinking.as_ref().map_or(self.until, |shrinking| shrinking.violation.at + SHRINK_SLACK);
+        let uses_nemesis = self.uses_nemesis();
+        let wanted = self.shrinking.as_ref().map(|shrinker| &shrinker.violation);
+        let until = wanted.filter(|_| !uses_nemesis).map_or(self.until, |wanted| wanted.at + SHRINK_SLACK);
         let reached_end = self.timeline.advance(until, steps);
         if reached_end {
             self.timeline.conclude();
-            self.inconclusive_runs +=
-                u32::from(self.shrinking.is_none() && self.timeline.run().outcome() == OverallVerdict::Unknown);
-            self.untriggered.add_run(&self.timeline.run().untriggered_checks());
+            let run = self.timeline.run();
+            if wanted.is_none() && run.outcome() == OverallVerdict::Unknown {
+                self.inconclusive_runs += 1;
+                self.first_inconclusive
+                    .get_or_insert((self.timeline.seed(), run.why_inconclusive().unwrap_or_default()));
+            }
+            self.untriggered.add_run(&run.untriggered_checks());
         }
-        let violations = self.timeline.run().violations();
-        let is_same_property = |violation: &Violation| {
-            self.shrinking.as_ref().is_none_or(|shrinking| shrinking.violation.check == violation.check)
+        let is_wanted = |found: &&Violation| {
+            wanted.is_none_or(|wanted| wanted.check == found.check && (!uses_nemesis || wanted.kind == found.kind))
         };
-        match (violations.iter().find(|violation| is_same_property(violation)).cloned(), self.shrinking.take()) {
-            (Some(violation), None) => self.on_violation(violation, 0, false),
-            (Some(violation), Some(shrinking)) => self.on_violation(violation, shrinking.omitted, true),
-            (None, shrinking) if !reached_end => self.shrinking = shrinking,
-            // The property holds without this fault, so the fault is necessary.
-            (None, Some(shrinking)) => self.shrink_next(ShrinkState { omitted: shrinking.omitted + 1, ..shrinking }),
-            (None, None) if self.runs >= MAX_RUNS => self.finished = true,
-            (None, None) => self.next_run(),
+        let violation = self.timeline.run().violations().iter().find(is_wanted).cloned();
+        if violation.is_some() || reached_end {
+            self.on_run_ended(violation);
         }
         self.finished
     }
@@ -245,14 +276,25 @@ impl FaultSearch {
 
     /// Returns the counterexample once the search is over, or `None` if no run failed.
     pub fn counterexample(&self) -> Option<Counterexample> {
-        let ShrinkState { violation, faults, omitted, .. } = self.shrinking.as_ref().filter(|_| self.finished)?;
+        let shrinker = self.shrinking.as_ref().filter(|_| self.finished)?;
+        let Shrinker { violation, faults, .. } = shrinker;
         let cursor = Cursor { at: violation.at, steps: None };
         let mut moment = Moment { cursor, ..self.moment(self.timeline.seed(), faults) };
-        // Drop later actions, so that the user decides what happens next.
-        moment.acts.retain(|timed| timed.at <= violation.at);
+        // Drop later actions, so that the user decides what happens next. A nemesis's repairs stay: corrected code
+        // could not pass the same run without them.
+        moment.acts.retain(|timed| self.uses_nemesis() || timed.at <= violation.at);
         let faults: Vec<_> = faults.iter().filter_map(|fault| fault.first().cloned()).collect();
-        let is_minimal = *omitted >= faults.len();
-        Some(Counterexample { moment, broken: violation.clone(), faults, fewest: is_minimal, run: self.runs })
+        Some(Counterexample {
+            moment,
+            broken: violation.clone(),
+            faults,
+            fewest: shrinker.is_minimal(),
+            run: self.runs,
+        })
+    }
+
+    fn uses_nemesis(&self) -> bool {
+        matches!(self.source, FaultSource::Nemesis(_))
     }
 
     /// Returns the inputs of a run with these faults.
@@ -268,7 +310,7 @@ impl FaultSearch {
 
     fn start_run(&mut self, seed: u64, faults: Vec<Fault>) {
         match Timeline::from_moment(self.document.clone(), &self.moment(seed, &faults)) {
-            Ok(timeline) => (self.timeline, self.faults) = (timeline, faults),
+            Ok(timeline) => (self.timeline, self.faults) = (timeline.forward_only(), faults),
             // Not expected: the same document and settings have loaded before.
             Err(_) => self.finished = true,
         }
@@ -278,35 +320,39 @@ impl FaultSearch {
     fn next_run(&mut self) {
         let seed = self.first_seed.wrapping_add(u64::from(self.runs));
         self.runs += 1;
-        self.start_run(seed, sample_faults(seed, self.max_concurrent_faults() as usize, &self.targets, self.until));
+        let faults = match (&self.source, &self.document.nemesis) {
+            (FaultSource::Random(targets), _) => {
+                sample_faults(seed, self.max_concurrent_faults() as usize, targets, self.until)
+            }
+            (FaultSource::Nemesis(nodes), Some(nemesis)) => nemesis::sample_faults(nemesis, nodes, seed),
+            (FaultSource::Nemesis(_), None) => Vec::new(),
+        };
+        self.start_run(seed, faults);
     }
 
-    /// Handles a violation: drops the faults that start after it, then continues shrinking at index `omitted`, which
-    /// now holds the successor of the removed fault.
-    fn on_violation(&mut self, violation: Violation, omitted: usize, removed_any: bool) {
-        let mut faults = std::mem::take(&mut self.faults);
-        faults.retain(|fault| fault.first().is_some_and(|first| first.at <= violation.at));
-        self.shrink_next(ShrinkState { violation, faults, omitted, removed_any });
-    }
-
-    /// Starts a run without one fault, or ends the search if all remaining faults are necessary.
-    fn shrink_next(&mut self, mut shrinking: ShrinkState) {
-        if shrinking.omitted >= shrinking.faults.len() && std::mem::take(&mut shrinking.removed_any) {
-            shrinking.omitted = 0;
+    /// Starts the next seed or the next attempt at shrinking, or ends the search.
+    fn on_run_ended(&mut self, violation: Option<Violation>) {
+        let faults = std::mem::take(&mut self.faults);
+        match (violation, self.shrinking.as_mut()) {
+            (Some(violation), None) => self.shrinking = Some(Shrinker::new(violation, faults, self.uses_nemesis())),
+            (Some(violation), Some(shrinker)) => shrinker.accept(violation, faults),
+            (None, Some(shrinker)) => shrinker.reject(),
+            (None, None) => {}
         }
-        self.finished = shrinking.omitted >= shrinking.faults.len();
-        if !self.finished {
-            let mut faults = shrinking.faults.clone();
-            faults.remove(shrinking.omitted);
-            self.start_run(self.timeline.seed(), faults);
+        match self.shrinking.as_mut().map(Shrinker::next_candidate) {
+            Some(Some(faults)) => self.start_run(self.timeline.seed(), faults),
+            None if self.runs < self.max_runs => self.next_run(),
+            _ => self.finished = true,
         }
-        self.shrinking = Some(shrinking);
     }
 }
 
 /// Support for the command line, which tries runs in parallel and then shrinks the first that fails.
 #[cfg(not(target_arch = "wasm32"))]
 impl FaultSearch {
+    /// The steps between two looks for a violation. They are few, because a step of a user's program can be slow.
+    const BATCH: u64 = 64;
+
     /// Sets the end of each run.
     pub(crate) fn ending_at(self, until: Option<Time>) -> FaultSearch {
         FaultSearch { until: until.unwrap_or(self.until), ..self }
@@ -318,13 +364,18 @@ impl FaultSearch {
 
     /// Executes only the run with this index, from 0, and returns its result. Returns `None` as soon as a property is
     /// violated or `is_needed` returns false.
-    pub(crate) fn try_run(mut self, index: u32, is_needed: impl Fn() -> bool) -> Option<PassedRun> {
-        /// Steps between two polls of `is_needed`: a few milliseconds.
-        const BATCH: u64 = 10_000;
+    pub(crate) fn try_run(self, index: u32, is_needed: impl Fn() -> bool) -> Option<PassedRun> {
+        let timeline = self.complete_run(index, |_| is_needed())?;
+        let untriggered = timeline.run().untriggered_checks().into_iter().map(str::to_owned).collect();
+        Some(PassedRun { verdict: timeline.run().outcome(), untriggered })
+    }
+
+    /// Like [`FaultSearch::try_run`], but returns the finished run itself.
+    pub(crate) fn complete_run(mut self, index: u32, mut is_needed: impl FnMut(&Run) -> bool) -> Option<Timeline> {
         self.runs = index;
         self.next_run();
-        while !self.finished && is_needed() {
-            let finished = self.timeline.advance(self.until, BATCH);
+        while !self.finished && is_needed(self.timeline.run()) {
+            let finished = self.timeline.advance(self.until, Self::BATCH);
             if finished {
                 self.timeline.conclude();
             }
@@ -332,9 +383,7 @@ impl FaultSearch {
                 break;
             }
             if finished {
-                let run = self.timeline.run();
-                let untriggered = run.untriggered_checks().into_iter().map(str::to_owned).collect();
-                return Some(PassedRun { verdict: run.outcome(), untriggered });
+                return Some(self.timeline);
             }
         }
         None
@@ -342,9 +391,9 @@ impl FaultSearch {
 
     /// Repeats the run with this index, which [`FaultSearch::try_run`] found to fail, and shrinks its faults.
     pub(crate) fn shrink(&mut self, index: u32) -> Option<Counterexample> {
-        self.runs = index;
+        (self.runs, self.max_runs) = (index, index + 1);
         self.next_run();
-        while !self.advance(u64::MAX) {}
+        while !self.advance(Self::BATCH) {}
         self.counterexample()
     }
 }

@@ -10,8 +10,11 @@ mod highlights;
 mod lesson;
 mod marks;
 mod moment;
+mod nemesis;
 mod revisions;
 mod schedule;
+mod seed_check;
+mod shrink;
 mod snapshots;
 mod trials;
 mod undo;
@@ -26,6 +29,7 @@ pub(crate) use lesson::{ScriptRunner, StepStart};
 pub use marks::{Mark, MarkKind, MarkTrack};
 pub use moment::{Cursor, DocumentSource, MAX_ACTIONS, Moment, SavedBranch, TimedAction};
 pub(crate) use schedule::FaultSchedule;
+pub(crate) use seed_check::{SeedCheck, SeedOutcome};
 pub use snapshots::{FIRST_SNAPSHOT_STEP, MAX_SNAPSHOT_BYTES, MAX_SNAPSHOTS};
 pub(crate) use trials::{TRIAL_COUNT, Trials};
 pub use undo::SuspendedTimeline;
@@ -145,6 +149,14 @@ impl Timeline {
         let mut timeline = Timeline::new(document, moment.seed, moment.settings.clone())?;
         timeline.branches = BranchTree::new(moment.acts.clone());
         Ok(timeline)
+    }
+
+    /// Keeps no snapshots, log or state history, for a run that is neither shown nor rewound.
+    fn forward_only(mut self) -> Timeline {
+        self.snapshots.suspend();
+        self.log_from = Time(u64::MAX);
+        self.run.history = Default::default();
+        self
     }
 
     /// Returns the run's state at the cursor.

@@ -146,6 +146,11 @@ impl SnapshotStore {
         earlier.filter(|snapshot| within(snapshot, MAX_LOG_REPLAY_STEPS)).unwrap_or(nearby)
     }
 
+    /// Takes no snapshot until the next seek.
+    pub fn suspend(&mut self) {
+        self.next_due_step = u64::MAX;
+    }
+
     /// Resets the snapshot schedule after a seek.
     pub fn reschedule(&mut self, steps: u64) {
         self.next_due_step = steps + 1;

@@ -79,6 +79,12 @@ impl Run {
         }
     }
 
+    /// Names the first property that is inconclusive or not checked, with the reason.
+    pub(crate) fn why_inconclusive(&self) -> Option<String> {
+        let (rule, verdict) = self.verdicts().find(|(_, verdict)| verdict.overall() == OverallVerdict::Unknown)?;
+        Some(tr!("{}: {}", rule.name(), verdict.reason()?))
+    }
+
     /// Explains why no check of this run can ever report a violation, if that is so.
     pub fn nothing_to_check(&self) -> Option<String> {
         let reporters = self.reporters();
