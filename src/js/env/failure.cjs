@@ -1,0 +1,39 @@
+// Explains an error that the program did not catch.
+
+const { inspect } = require("./inspect.cjs");
+const { compileErrors } = require("./modules.cjs");
+const { stop } = require("./output.cjs");
+const { process } = require("./process.cjs");
+const { locateError } = require("./stack.cjs");
+const { explainUnsupported } = require("./unsupported.cjs");
+
+/** @param {unknown} error */
+function reportException(error, prefix = "") {
+  try {
+    if (process.emit("uncaughtException", error, prefix ? "unhandledRejection" : "uncaughtException")) return;
+  } catch (nested) {
+    error = nested;
+  }
+  const location = locateError(error);
+  const [cause, text] = classify(error, prefix);
+  stop(cause, text, location);
+}
+
+/** @param {unknown} reason @param {Promise<unknown>} promise */
+function reportRejection(reason, promise) {
+  if (!process.emit("unhandledRejection", reason, promise)) reportException(reason, "unhandled promise rejection: ");
+}
+
+/** Returns the keyword of the cause and its explanation. @param {unknown} error @param {string} prefix */
+function classify(error, prefix) {
+  try {
+    if (!(error instanceof Error)) return ["uncaught-exception", (prefix || "it threw ") + inspect(error)];
+    const unsupported = explainUnsupported(error);
+    if (unsupported) return ["unsupported-api", unsupported];
+    return compileErrors.has(error) ? ["syntax-error", `${error}`] : ["uncaught-exception", `${prefix}${error}`];
+  } catch {
+    return ["uncaught-exception", "it threw a value that cannot be printed."];
+  }
+}
+
+module.exports = { reportException, reportRejection };

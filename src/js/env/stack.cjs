@@ -1,0 +1,76 @@
+// Stack traces, and the lines of the program to which errors and outputs are attributed.
+
+const host = require("./host.cjs");
+
+/** @typedef {NodeJS.CallSite[]} Sites */
+
+const MAX_FRAMES = 12;
+/** The names of functions that only pass on a message or a log line. The line that calls one says more. */
+const HELPER =
+  /^[_#]?(sync|async|retry|do)?_?(send|reply|respond|rpc|write|emit|output|print|log|debug|info|warn|error)_?(to|raw|json|line|msg|message|reply|response|request|rpc|error|sync|async)?$/i;
+
+const NativeError = Error;
+const nativeStack = /** @type {PropertyDescriptor} */ (Object.getOwnPropertyDescriptor(Error.prototype, "stack"));
+/** @type {(error: unknown) => Sites} */
+const sitesOf = Function.prototype.call.bind(/** @type {() => Sites} */ (nativeStack.get));
+/** The program's files, as keys. @type {Record<string, boolean>} */
+const programFiles = Object.create(null);
+/** @type {Record<string, boolean>} */
+const helperNames = Object.create(null);
+/** The locations of errors whose stack has no line of the program. @type {WeakMap<object, string>} */
+const origins = new WeakMap();
+
+// An error stores its call sites, which become text only if its stack is read.
+Error.stackTraceLimit = MAX_FRAMES;
+Error.prepareStackTrace = host.onError ?? ((error, sites) => ((host.thrown = error), (host.sites = sites)));
+Object.defineProperties(Error, {
+  stackTraceLimit: { value: MAX_FRAMES, writable: true },
+  prepareStackTrace: { value: undefined, writable: true },
+});
+Object.defineProperty(Error.prototype, "stack", {
+  get() {
+    const sites = sitesOf(this);
+    return Array.isArray(sites) ? formatStack(this, sites) : sites;
+  },
+});
+Error.captureStackTrace = (target) => {
+  const value = formatStack(target, sitesOf(new NativeError()));
+  Object.defineProperty(target, "stack", { value, writable: true, configurable: true });
+};
+
+/** @param {NodeJS.CallSite} site */
+const isInProgram = (site) => programFiles[/** @type {string} */ (site.getFileName())];
+/** @param {NodeJS.CallSite | undefined} site */
+const lineOf = (site) => (site ? site.getFileName() + ":" + site.getLineNumber() : "");
+
+/** @param {object} error @param {Sites} sites */
+function formatStack(error, sites) {
+  const frames = sites.filter(isInProgram).map((site) => `\n    at ${site.getFunctionName() || "<anonymous>"} (${lineOf(site)})`);
+  return NativeError.prototype.toString.call(error) + frames.join("");
+}
+
+host.locate = (sites = sitesOf(new NativeError())) => (Array.isArray(sites) ? lineOf(sites.find(isInProgram)) : "");
+
+/** Returns the line at which an error was created, or another value was thrown. @param {any} error */
+function locateError(error) {
+  if (error instanceof NativeError) return host.locate(sitesOf(error) ?? []) || (origins.get(error) ?? "");
+  return Object.is(error, host.thrown) ? host.locate(host.sites) : "";
+}
+
+/** Returns the line that is producing output, outside the program's own helper functions if possible. */
+function locateOutput() {
+  const sites = sitesOf(new NativeError());
+  let found;
+  // The first two frames are this function and its caller.
+  for (let index = 2; index < sites.length; index++) {
+    const site = sites[index];
+    if (!programFiles[/** @type {string} */ (site.getFileName())]) continue;
+    found = site;
+    // The executor of a promise counts as part of the function that creates the promise.
+    const name = site.getFunctionName() || (sites[index + 1]?.getFunctionName() === "Promise" && sites[index + 2]?.getFunctionName());
+    if (!name || !(helperNames[name] ??= HELPER.test(name))) break;
+  }
+  return lineOf(found);
+}
+
+module.exports = { programFiles, origins, locateError, locateOutput };
