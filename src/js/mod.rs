@@ -13,3 +13,5 @@ pub(crate) use process::{Process, Program};
 pub(crate) use turn::{Clocks, Input, Output};
 pub use turn::{Location, StopCause};
 pub(crate) use vm::Sources;
+#[cfg(target_arch = "wasm32")]
+pub(crate) use vm::{Abort, TurnResult, math, page};

@@ -38,6 +38,8 @@ impl Program {
 pub(crate) struct Process {
     program: Rc<Program>,
     node: NodeId,
+    /// Decides its share of the limits, so it counts as an input.
+    cluster_size: usize,
     transcript: Rc<RefCell<Transcript>>,
     position: Position,
     /// The hash of its inputs, which identifies its state.
@@ -51,8 +53,9 @@ impl Hash for Process {
 
 impl Process {
     /// Creates a process, whose first input must be [`Input::Start`].
-    pub fn new(program: Rc<Program>, node: NodeId) -> Process {
-        Process { program, node, transcript: Rc::default(), position: Position::default(), inputs: 0 }
+    pub fn new(program: Rc<Program>, node: NodeId, cluster_size: usize) -> Process {
+        let inputs = cluster_size as u64;
+        Process { program, node, cluster_size, transcript: Rc::default(), position: Position::default(), inputs }
     }
 
     /// Takes a turn, and returns its result for [`Output::parse_all`]. With `show`, that includes the state.
@@ -108,7 +111,7 @@ impl Process {
 
     /// Replays the inputs in a new heap. Returns `None` if a result differs.
     fn rebuild(&self) -> Option<Vm> {
-        let (mut vm, mut position) = (Vm::new(&self.program.sources), Position::default());
+        let (mut vm, mut position) = (Vm::new(&self.program.sources, self.cluster_size), Position::default());
         while position != self.position {
             let (input, result, next) = self.transcript.borrow_mut().get(position)?;
             position = (vm.turn(&input) == result).then_some(next)?;

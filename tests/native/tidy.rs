@@ -311,11 +311,14 @@ fn check_browser_apis(path: &str, text: &str) -> Vec<Finding> {
 fn check_determinism(path: &str, text: &str) -> Vec<Finding> {
     // What a test reads or prints changes no run.
     let is_test = path.ends_with("/tests.rs");
+    // The wall clock stops a program whose steps are too slow to count.
+    let is_backstop = path == "src/js/vm/native/meter.rs";
     // The catalog of translations is global, and `translations.rs` checks that no run depends on it. So is the page's
-    // store of built-in documents, which are constants, and the set of interned message types.
+    // store of built-in documents, which are constants, the set of interned message types, and the JavaScript engine.
     let is_global =
-        ["src/i18n.rs", "src/scenario/builtin/downloads.rs", "src/systems/maelstrom/intern.rs"].contains(&path);
-    if top_level_module(path).is_none_or(|module| IO_MODULES.contains(&module)) || is_global || is_test {
+        ["src/i18n.rs", "src/scenario/builtin/downloads.rs", "src/systems/maelstrom/intern.rs", "src/js/vm/page.rs"]
+            .contains(&path);
+    if top_level_module(path).is_none_or(|module| IO_MODULES.contains(&module)) || is_global || is_test || is_backstop {
         return Vec::new();
     }
     let code = strip_comments_and_strings(text);

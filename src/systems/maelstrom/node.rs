@@ -163,9 +163,10 @@ impl Component for ProgramNode {
     fn boot(cx: &mut Context<Self>, disk: &ProgramDisk) -> Self {
         let program = cx.templates()[cx.template() as usize].program.clone();
         let program = program.and_then(|program| program.downcast::<Program>().ok());
+        let stdio = Stdio::new(cx);
         let mut node = ProgramNode {
-            process: program.map(|program| Process::new(program, cx.id())),
-            stdio: Stdio::new(cx),
+            process: program.map(|program| Process::new(program, cx.id(), stdio.cluster_size())),
+            stdio,
             monotonic: Time::ZERO,
             last_turn_at: cx.true_now(),
             timer_due: None,

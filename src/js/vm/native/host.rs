@@ -123,7 +123,13 @@ fn exceeded_limit(error: &Value, sites: &Value) -> Option<StopCause> {
 struct Modules;
 
 impl Resolver for Modules {
-    fn resolve<'js>(&mut self, ctx: &Ctx<'js>, base: &str, name: &str, _: Option<ImportAttributes<'js>>) -> Result<String> {
+    fn resolve<'js>(
+        &mut self,
+        ctx: &Ctx<'js>,
+        base: &str,
+        name: &str,
+        _: Option<ImportAttributes<'js>>,
+    ) -> Result<String> {
         call(ctx, "resolveImport", (base, name))
     }
 }
