@@ -30,6 +30,10 @@ interface Window {
   faultlineScenario?(name: string): string | undefined;
   /** modules/parts.js. `names` are separated by spaces. */
   faultlineLoadScenarios?(names: string, offersRetry: boolean): Promise<unknown>;
+  /** quickjs.js. Resolves to the engine of modules/quickjs/engine.js. */
+  faultlineQuickJs?(math: Function): Promise<object>;
+  /** modules/parts.js. Downloads quickjs.js and calls it. */
+  faultlineLoadQuickJs?(math: Function, offersRetry: boolean): Promise<unknown>;
   /** xz.js. */
   faultlineXz?(compressed: ReadableStream<Uint8Array>): ReadableStream<Uint8Array>;
   /** Called by the script that wraps a wasm file. */

@@ -5,6 +5,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "n
 import { join } from "node:path";
 import { buildSync, transformSync } from "esbuild";
 import { addEngineFiles, ENGINES } from "./engine-files.mjs";
+import { addQuickJsFiles } from "./quickjs-files.mjs";
 import { addScenarioFiles } from "./scenario-files.mjs";
 import { addSiteFiles } from "./site-files.mjs";
 import { addVersion } from "./version.mjs";
@@ -35,6 +36,7 @@ const files = () =>
     .filter((path) => statSync(join(bundle, path)).isFile())
     .sort();
 
+addQuickJsFiles(bundle, release);
 addSiteFiles(bundle, { release, siteUrl });
 const scenarios = addScenarioFiles(bundle, release);
 

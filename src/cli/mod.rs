@@ -250,6 +250,12 @@ fn execute(cli: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
 
 /// Runs the command line that this process was given.
 pub fn main() -> ExitCode {
+    crate::js::on_stuck_turn(|seconds| {
+        eprintln!(
+            "error: a JavaScript node has been stuck in built-in operations for {seconds} s, so the run is inconclusive"
+        );
+        std::process::exit(3);
+    });
     let matches = Cli::command().get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match execute(&cli, &input_paths(&matches)) {

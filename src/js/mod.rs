@@ -13,5 +13,7 @@ pub(crate) use process::{Process, Program};
 pub(crate) use turn::{Clocks, Input, Output};
 pub use turn::{Location, StopCause};
 pub(crate) use vm::Sources;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use vm::on_stuck_turn;
 #[cfg(target_arch = "wasm32")]
 pub(crate) use vm::{Abort, TurnResult, math, page};

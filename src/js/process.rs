@@ -29,6 +29,8 @@ struct Heap {
 
 impl Program {
     pub fn new(sources: Sources) -> Program {
+        #[cfg(target_arch = "wasm32")]
+        super::page::request();
         Program { sources, heaps: RefCell::default(), forks: RefCell::default() }
     }
 }

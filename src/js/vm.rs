@@ -13,6 +13,8 @@ use serde_json::Value;
 use super::StopCause;
 #[cfg(not(target_arch = "wasm32"))]
 use native::Heap;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use native::watchdog::on_stuck_turn;
 #[cfg(target_arch = "wasm32")]
 use page::Heap;
 

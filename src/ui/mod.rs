@@ -14,7 +14,7 @@
 //! | `canvas` | The frame loop and the painter, outside the virtual DOM |
 //! | `services` | History, persistence, the embed protocol and system preferences |
 //! | `session`, `settings`, `i18n` | The shared player, the query parameters and translation |
-//! | `scenarios` | The built-in scenarios, which the page downloads when they are needed |
+//! | `scenarios`, `quickjs` | The built-in scenarios and the JavaScript engine, which the page downloads when they are needed |
 //! | `browser` | Thin wrappers around browser APIs |
 
 mod app;
@@ -23,6 +23,7 @@ mod canvas;
 mod components;
 mod hooks;
 mod i18n;
+mod quickjs;
 mod scenarios;
 mod services;
 mod session;

@@ -7,8 +7,11 @@ use js_sys::Promise;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 
+use crate::js::page;
 use crate::link;
 use crate::scenario::{self, builtins, is_download};
+
+use super::quickjs;
 
 const PREFETCH_DELAY_MS: u32 = 5_000;
 
@@ -64,25 +67,34 @@ pub async fn prefetch() {
     download(builtins(), OnFailure::Continue).await;
 }
 
-/// Runs `open`, which must have no side effects. If it needed scenarios that are missing, downloads them and runs it again.
+/// Runs `open`, which must have no side effects. If it lacked scenarios or the JavaScript engine, downloads them and
+/// runs it again.
 pub async fn with_downloads<T>(open: impl Fn() -> T) -> T {
-    let (result, missing) = noting_missing(&open);
-    if missing.is_empty() {
-        return result;
+    let (mut result, missing) = noting_missing(&open);
+    if !missing.is_empty() {
+        download(missing.iter().map(String::as_str), OnFailure::OfferRetry).await;
+        (result, _) = noting_missing(&open);
     }
-    download(missing.iter().map(String::as_str), OnFailure::OfferRetry).await;
-    open()
+    if page::take_missed() {
+        quickjs::download(OnFailure::OfferRetry).await;
+        result = open();
+    }
+    result
 }
 
-/// Tries once to download the scenario of a link. Returns `false` if that fails.
+/// Tries once to download the scenario of a link, and its engine. Returns `false` if that fails.
 pub async fn download_for_link(fragment: &str) -> bool {
     let (_, missing) = noting_missing(&|| link::read(fragment));
     download(missing.iter().map(String::as_str), OnFailure::Continue).await;
+    if link::read(fragment).is_ok_and(|link| quickjs::is_missing_for(&link.moment.document)) {
+        return quickjs::download(OnFailure::Continue).await;
+    }
     !missing.iter().any(|name| is_missing(name))
 }
 
 fn noting_missing<T>(run: &dyn Fn() -> T) -> (T, Vec<String>) {
     MISSING.take();
+    page::take_missed();
     let result = run();
     (result, MISSING.take())
 }

@@ -13,11 +13,12 @@ use yew::platform::spawn_local;
 use crate::editor::{EditCommand, Page};
 use crate::link::{self, ViewState};
 use crate::player::{Action, Player, Severity};
-use crate::scenario::builtins;
+use crate::scenario::{builtin, builtins};
 use crate::scene::Target;
 use crate::sim::Time;
 use crate::timeline::{Cursor, Moment};
 
+use super::quickjs;
 use super::scenarios::{self, OnFailure};
 
 /// A change to the session. The player is never borrowed while subscribers run.
@@ -98,11 +99,14 @@ impl Session {
 
     /// Applies an action, then updates the canvases and the panels. An action first waits for the scenarios that it reads.
     pub fn dispatch(&self, action: Action) {
-        if scenarios_read_by(&action).any(scenarios::is_missing) {
+        if scenarios_read_by(&action).any(scenarios::is_missing) || lacks_engine(&action) {
             self.0.waiting.replace(Some(action.clone()));
             let session = self.clone();
             return spawn_local(async move {
                 scenarios::download(scenarios_read_by(&action), OnFailure::OfferRetry).await;
+                if lacks_engine(&action) {
+                    quickjs::download(OnFailure::OfferRetry).await;
+                }
                 if session.0.waiting.borrow_mut().take_if(|waiting| *waiting == action).is_some() {
                     session.dispatch(action);
                 }
@@ -120,6 +124,24 @@ impl Session {
         self.update(|player| (self.0.dispatch)(player, action));
         if is_edit {
             self.emit(Event::Edited);
+        }
+        if self.awaits_engine() {
+            spawn_local(self.clone().reopen_with_engine());
+        }
+    }
+
+    /// Returns whether the run was created without its JavaScript engine, as that of the editor's draft can be.
+    fn awaits_engine(&self) -> bool {
+        quickjs::is_missing_for(self.player().timeline().document())
+    }
+
+    async fn reopen_with_engine(self) {
+        quickjs::download(OnFailure::OfferRetry).await;
+        let document = self.player().timeline().document().clone();
+        if document.code.is_some()
+            && let Ok(reopened) = Player::new(document)
+        {
+            self.update(|player| player.replace_with(reopened));
         }
     }
 
@@ -177,7 +199,7 @@ impl Session {
     /// Advances playback by `seconds` of wall-clock time. Returns whether another frame is needed.
     pub fn advance(&self, seconds: f64) -> bool {
         self.0.last_frame.set(self.player().timeline().now());
-        self.with_player_mut(|player| player.frame(seconds))
+        !self.awaits_engine() && self.with_player_mut(|player| player.frame(seconds))
     }
 
     pub fn subscribe(&self, listener: impl Fn(Event) + 'static) -> Subscription {
@@ -221,6 +243,10 @@ fn scenarios_read_by(action: &Action) -> impl Iterator<Item = &str> {
     let reads_all = matches!(action, Action::Edit(edit) if **edit == EditCommand::Turn(Page::Checks));
     let opened = if let Action::Open(name) = action { Some(&**name) } else { None };
     reads_all.then(builtins).into_iter().flatten().map(|name| name as &str).chain(opened)
+}
+
+fn lacks_engine(action: &Action) -> bool {
+    matches!(action, Action::Open(name) if builtin(name).is_ok_and(|document| quickjs::is_missing_for(&document)))
 }
 
 fn switches_scenario(action: &Action) -> bool {

@@ -79,6 +79,12 @@ export function loadScenarios(names, offersRetry) {
   return offersRetry ? withRetry("The scenario could not be downloaded. Check your network connection.", attempt) : attempt();
 }
 
+// For src/ui/quickjs.rs.
+window.faultlineLoadQuickJs = (math, offersRetry) => {
+  const attempt = () => loadScript("quickjs.js", () => window.faultlineQuickJs).then(() => window.faultlineQuickJs?.(math));
+  return offersRetry ? requirePart(attempt) : attempt();
+};
+
 // For the scenario files, and for src/ui/scenarios.rs.
 window.faultlineAddScenario = (name, json) => void scenarios.set(name, json);
 window.faultlineScenario = (name) => scenarios.get(name);

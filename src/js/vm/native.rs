@@ -2,6 +2,7 @@
 
 mod host;
 mod meter;
+pub(super) mod watchdog;
 
 use std::rc::Rc;
 
@@ -35,7 +36,7 @@ impl Heap {
 
     pub fn turn(&mut self, input: &str, max_polls: u32) -> TurnResult {
         self.meter.start(max_polls);
-        let result = self.context.with(|ctx| host::call(&ctx, "turn", (input,)));
+        let result = watchdog::watch(|| self.context.with(|ctx| host::call(&ctx, "turn", (input,))));
         match (self.meter.take_stop(), result) {
             (Some(Stop::Halted(result)), _) | (None, Ok(result)) => Ok((result, self.meter.polls())),
             (Some(Stop::Limit(cause)), _) => Err(Abort { cause, location: self.locate_stop().unwrap_or_default() }),

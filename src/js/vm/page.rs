@@ -1,6 +1,6 @@
 //! The engine in the page, which `ui` downloads and installs.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 
 use super::TurnResult;
 
@@ -13,6 +13,17 @@ pub(crate) trait Engine {
 
 thread_local! {
     static ENGINE: OnceCell<&'static dyn Engine> = const { OnceCell::new() };
+    static WAS_MISSED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Notes that a run needs the engine.
+pub(in crate::js) fn request() {
+    WAS_MISSED.set(installed().is_none());
+}
+
+/// Returns whether a run was created without its engine since the last call.
+pub(crate) fn take_missed() -> bool {
+    WAS_MISSED.take()
 }
 
 pub(crate) fn install(engine: Box<dyn Engine>) {

@@ -15,6 +15,7 @@ use crate::editor::{EditCommand, Start};
 use crate::player::{Action, Player, Severity};
 use crate::scenario::input::decode;
 use crate::ui::browser::dom;
+use crate::ui::scenarios::with_downloads;
 use crate::ui::session::Session;
 
 /// Far above the limit for a scenario, because the recording of a long test can be this large.
@@ -73,11 +74,14 @@ fn open_diagram(session: &Session, diagram: Result<Diagram, DiagramError>) -> Re
 
 /// Opens a scenario, a flowchart or a recording, and returns whether it could. Otherwise a notice says why not.
 pub async fn open_file(session: &Session, file: &File) -> bool {
-    let opened = read(file).await.and_then(|text| match Diagram::read(&text) {
-        Some(diagram) => open_diagram(session, diagram),
-        None => Player::from_text(&text).map(|player| session.switch_to(player)),
-    });
-    opened.map_err(|message| session.notify(Severity::Warn, message)).is_ok()
+    let opened = async {
+        let text = read(file).await?;
+        match Diagram::read(&text) {
+            Some(diagram) => open_diagram(session, diagram),
+            None => with_downloads(|| Player::from_text(&text)).await.map(|player| session.switch_to(player)),
+        }
+    };
+    opened.await.map_err(|message| session.notify(Severity::Warn, message)).is_ok()
 }
 
 async fn read(file: &File) -> Result<String, String> {

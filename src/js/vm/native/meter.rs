@@ -11,7 +11,7 @@ use super::super::STEPS_PER_POLL;
 use super::StopCause;
 
 /// One step can be slow, such as a comparison of huge strings. Ordinary steps run out long before this time does.
-const MAX_TURN_TIME: Duration = Duration::from_secs(10);
+const MAX_TURN_TIME: Duration = Duration::from_secs(5);
 
 pub(super) enum Stop {
     /// The environment ended the process with this result.
