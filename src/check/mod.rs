@@ -11,7 +11,6 @@ mod messages;
 mod regular;
 
 pub use conserved::{ConservationCheck, MAX_TERMS};
-#[cfg(not(target_arch = "wasm32"))]
 pub(crate) use linearizable::NOT_LINEARIZABLE;
 pub use linearizable::{LinearizabilityCheck, MAX_EVENTS, MAX_STEPS};
 

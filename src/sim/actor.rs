@@ -238,15 +238,17 @@ pub struct Context<'a, C: Component> {
     env: EnvRef<'a, C::Message>,
     config: &'a C::Config,
     pending: &'a mut PendingOps<C>,
-    boots: BootCount,
+    counters: &'a mut Counters,
 }
 
-/// How often a node has booted. Digests omit it, because it follows from the node's records.
+/// A node's counts over all its incarnations. Digests omit them, because they follow from the node's records.
 #[derive(Clone, Copy, Default)]
-struct BootCount {
-    total: u32,
-    /// The value of `total` at the last crash that lost acknowledged writes.
-    at_data_loss: u32,
+pub(crate) struct Counters {
+    pub boots: u32,
+    /// See [`Context::count_server_message`].
+    pub server_messages: u32,
+    /// The value of `boots` at the last crash that lost acknowledged writes.
+    boots_at_data_loss: u32,
     /// Whether the latest boot was after the start of the run.
     is_late: bool,
 }
@@ -279,11 +281,19 @@ impl<'a, C: Component> Context<'a, C> {
     /// Returns the number of earlier boots. It stands in for an operating system's boot ID, which lets a component
     /// without a disk keep its IDs unique.
     pub(crate) fn restarts(&self) -> u64 {
-        u64::from(self.boots.total - 1)
+        u64::from(self.counters.boots - 1)
     }
     /// Returns the number of boots before the disk last lost data, or 0 if it never has.
     pub(crate) fn forgotten_boots(&self) -> u64 {
-        u64::from(self.boots.at_data_loss)
+        u64::from(self.counters.boots_at_data_loss)
+    }
+    /// Counts a message to another server, for a test harness that reads the count out of band.
+    pub(crate) fn count_server_message(&mut self) {
+        self.counters.server_messages = self.counters.server_messages.saturating_add(1);
+    }
+    /// Returns the number of nodes ever placed, which bounds their IDs.
+    pub(crate) fn placed(&self) -> usize {
+        self.env.others[0].len() + 1 + self.env.others[1].len()
     }
     /// Returns this node's current configuration.
     pub fn config(&self) -> &'a C::Config {
@@ -315,7 +325,7 @@ impl<'a, C: Component> Context<'a, C> {
     }
     /// Returns whether this node was added or restarted during the run, and so may have missed announcements.
     pub(crate) fn started_late(&self) -> bool {
-        self.boots.is_late
+        self.counters.is_late
     }
     /// Returns whether this node has a message that is queued or in service.
     pub(crate) fn has_work(&self) -> bool {
@@ -506,7 +516,7 @@ pub(super) trait Actor<P: Payload> {
     /// Sets whether acknowledged writes are durable from now on.
     fn set_durable(&mut self, durable: bool);
     fn boot<'a>(&'a mut self, env: EnvRef<'a, P>);
-    fn has_booted(&self) -> bool;
+    fn counters(&self) -> Counters;
     fn on_message<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: P);
     /// Fires the timer and returns its name, or `None` if it is no longer set.
     fn on_timer<'a>(&'a mut self, env: EnvRef<'a, P>, slot: u32, generation: u32) -> Option<&'static str>;
@@ -543,7 +553,7 @@ struct ComponentActor<C: Component> {
     unsynced: Option<Box<(C::Disk, u64)>>,
     state: Option<C>,
     pending: PendingOps<C>,
-    boots: BootCount,
+    counters: Counters,
 }
 
 /// Returns an actor's memory, configuration and disk if it hosts a `C`.
@@ -562,7 +572,7 @@ pub(super) fn new_actor<C: Component>(config: Rc<C::Config>) -> Box<dyn Actor<C:
         unsynced: None,
         state: None,
         pending: PendingOps::new(),
-        boots: BootCount::default(),
+        counters: Counters::default(),
     })
 }
 
@@ -570,7 +580,10 @@ impl<C: Component> ComponentActor<C> {
     /// Runs a handler, unless the component is down.
     fn handle<'a>(&'a mut self, env: EnvRef<'a, C::Message>, handler: impl FnOnce(&mut C, &mut Context<C>)) {
         if let Some(state) = &mut self.state {
-            handler(state, &mut Context { env, config: &*self.config, pending: &mut self.pending, boots: self.boots });
+            handler(
+                state,
+                &mut Context { env, config: &*self.config, pending: &mut self.pending, counters: &mut self.counters },
+            );
         }
     }
 }
@@ -583,7 +596,7 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
             unsynced: self.unsynced.clone(),
             state: self.state.clone(),
             pending: self.pending.clone(),
-            boots: self.boots,
+            counters: self.counters,
         })
     }
     fn crash(&mut self, lose_disk: bool) -> u64 {
@@ -595,7 +608,7 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
             lost_writes = std::mem::take(&mut unsynced.1);
         }
         if lose_disk || lost_writes > 0 {
-            self.boots.at_data_loss = self.boots.total;
+            self.counters.boots_at_data_loss = self.counters.boots;
         }
         if lose_disk {
             self.disk = C::Disk::default();
@@ -608,13 +621,13 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
         self.unsynced = (!durable).then(|| Box::new((self.disk.clone(), 0)));
     }
     fn boot<'a>(&'a mut self, env: EnvRef<'a, C::Message>) {
-        self.boots.total += 1;
-        self.boots.is_late = env.now > Time::ZERO;
-        let mut cx = Context { env, config: &*self.config, pending: &mut self.pending, boots: self.boots };
+        self.counters.boots += 1;
+        self.counters.is_late = env.now > Time::ZERO;
+        let mut cx = Context { env, config: &*self.config, pending: &mut self.pending, counters: &mut self.counters };
         self.state = Some(C::boot(&mut cx, &self.disk));
     }
-    fn has_booted(&self) -> bool {
-        self.boots.total > 0
+    fn counters(&self) -> Counters {
+        self.counters
     }
     fn on_message<'a>(&'a mut self, env: EnvRef<'a, C::Message>, from: NodeId, message: C::Message) {
         self.handle(env, |state, cx| state.on_message(cx, from, message));

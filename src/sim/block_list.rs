@@ -41,6 +41,18 @@ impl<T: Clone> BlockList<T> {
         self.len += 1;
     }
 
+    /// Returns the element at an index for writing, after growing the list with defaults to include it.
+    pub(crate) fn get_or_grow(&mut self, index: usize) -> &mut T
+    where
+        T: Default,
+    {
+        while self.len <= index {
+            self.push(T::default());
+        }
+        let index = self.head_offset + index;
+        &mut Rc::make_mut(&mut self.blocks[index / BLOCK_LEN])[index % BLOCK_LEN]
+    }
+
     /// Removes the oldest elements until at most the given number remain.
     pub fn keep_last(&mut self, max_len: usize) {
         let excess = self.len.saturating_sub(max_len);

@@ -396,7 +396,10 @@ impl<P: Payload> Clone for Node<P> {
 impl<P: Payload> Node<P> {
     /// Returns whether the component has ever run.
     pub(crate) fn has_booted(&self) -> bool {
-        self.actor.has_booted()
+        self.counters().boots > 0
+    }
+    pub(crate) fn counters(&self) -> super::actor::Counters {
+        self.actor.counters()
     }
     /// Returns whether any disk write is pending.
     pub fn writing(&self) -> bool {

@@ -73,7 +73,10 @@ macro_rules! entries {
             lease { messages: Lease(protocol::Message) = 16, Sale(protocol::SaleMessage) = 17; events: Lease(protocol::LeaseEvent); }
             log { messages: Log(protocol::Message) = 42; events: Log(protocol::LogEvent); }
             logical_clocks { messages: Branch(protocol::Message) = 39; events: Branch(protocol::BankEvent); }
-            maelstrom { messages: Maelstrom(protocol::Message) = 46; events: Program(protocol::ProgramEvent); }
+            maelstrom {
+                messages: Maelstrom(protocol::Message) = 46;
+                events: Program(protocol::ProgramEvent), Workload(protocol::WorkloadEvent);
+            }
             membership { messages: Swim(swim::Message) = 14, Heartbeats(heartbeats::Message) = 15; }
             merkle { messages: AntiEntropy(protocol::Message) = 43; }
             mmo {

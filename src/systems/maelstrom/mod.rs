@@ -1,22 +1,52 @@
 //! Nodes that users write, with the protocol, workloads and services of Maelstrom (Kingsbury, jepsen-io/maelstrom).
 
 mod check_program;
+mod checks;
 mod disk;
+mod error_code;
 mod intern;
+mod json;
 mod node;
 pub mod protocol;
+mod services;
 mod state;
 mod stdio;
+mod text_map;
+mod workload;
 
 use crate::model::{KindInfo, System};
 use crate::sim::Naming;
+
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use workload::{Statistics, Workload, statistics};
 
 /// The kind of the node that hosts all clients.
 const WORKLOAD_KIND: &str = "workload";
 
 pub(super) const SYSTEM: System = System {
-    components: &[(77, KindInfo::of::<node::ProgramNode>().for_code(Naming::FromZero))],
-    checks: &[check_program::CHECK],
+    components: &[
+        (77, KindInfo::of::<node::ProgramNode>().for_code(Naming::FromZero)),
+        (78, workload::KIND),
+        (79, services::LIN_KV),
+        (80, services::SEQ_KV),
+        (81, services::LWW_KV),
+        (82, services::LIN_TSO),
+    ],
+    checks: &[
+        check_program::CHECK,
+        checks::replies::CHECK,
+        checks::echo::CHECK,
+        checks::unique_ids::CHECK,
+        checks::set::CHECK,
+        checks::counter::CHECK,
+        checks::log::CHECK,
+        checks::linearizable::CHECK,
+        checks::transactions::CHECK,
+        checks::leader::CHECK,
+        checks::performance::AVAILABILITY,
+        checks::performance::MESSAGES,
+        checks::performance::LATENCY,
+    ],
     view: state::VIEW,
     ..System::EMPTY
 };

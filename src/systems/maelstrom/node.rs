@@ -232,7 +232,8 @@ impl ComponentKind for ProgramNode {
     const ABOUT: &'static str = "Runs the scenario's JavaScript, which exchanges Maelstrom's JSON messages.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
-    const TALKS_TO: &'static [&'static str] = &["program"];
+    const TALKS_TO: &'static [&'static str] =
+        &["program", super::WORKLOAD_KIND, "lin-kv", "seq-kv", "lww-kv", "lin-tso"];
     const EVENTS: &'static [&'static str] = ProgramEvent::NAMES;
     const ROLES: Option<&'static [&'static str]> = Some(&["running", "stopped"]);
 

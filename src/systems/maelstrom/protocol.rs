@@ -10,6 +10,7 @@ use crate::model::program::{literal, printable};
 use crate::model::{Family, MAX_LABEL_CHARS, MessageRole, WireMessage};
 use crate::sim::{Component, Context, NodeId, Unhashed};
 
+pub use super::workload::WorkloadEvent;
 pub use crate::model::program::ProgramEvent;
 
 /// The client that sends `init`.

@@ -123,7 +123,12 @@ impl Stdio {
     fn route<C: ComponentKind>(&self, cx: &mut Context<C>, message: Envelope) -> Result<(), ProgramError> {
         let member = self.members.iter().find(|(name, _)| **name == message.dest).map(|(_, id)| *id);
         match member.or_else(|| resolve(cx, &message.dest)) {
-            Some(to) => cx.send(to, message.into()),
+            Some(to) => {
+                if !is_client(&message.dest) {
+                    cx.count_server_message();
+                }
+                cx.send(to, message.into());
+            }
             // A scenario need not have clients.
             None if is_client(&message.dest) => {}
             None => {
