@@ -1,11 +1,12 @@
-//! Compiles the documents in static/scenarios and static/templates into the crate as JSON, so that the page needs no TOML
-//! parser and a new scenario needs no list entry. The tests validate the documents. Also turns the icons into polylines.
+//! Compiles the documents in static/scenarios, static/course and static/templates into the crate as JSON, so that the
+//! page needs no TOML parser and a new scenario needs no list entry. The tests validate the documents.
+//! Also turns the icons into polylines.
 #![expect(clippy::disallowed_methods, reason = "a build script reads and writes files")]
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 use svgtypes::{SimplePathSegment as Segment, SimplifyingPathParser};
 
 /// The values of `gallery.category`, in the order of the scenario picker.
@@ -34,46 +35,100 @@ fn main() {
     write("icons.rs", &icons());
 }
 
+/// A built-in scenario or exercise.
+struct Builtin {
+    path: PathBuf,
+    name: String,
+    document: Value,
+    /// The `gallery` table, which is not part of the document.
+    gallery: Value,
+}
+
+impl Builtin {
+    fn new(path: PathBuf, mut document: Value) -> Builtin {
+        let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+        let gallery = document.as_object_mut().and_then(|fields| fields.remove("gallery")).unwrap_or_default();
+        Builtin { path, name, document, gallery }
+    }
+
+    fn invalid(&self, problem: &str) -> ! {
+        panic!("{}: {problem}", self.path.display())
+    }
+
+    fn order(&self) -> u64 {
+        self.gallery["order"].as_u64().unwrap_or_else(|| self.invalid("gallery.order must be a whole number"))
+    }
+
+    /// Returns the source of its `Entry`. If there are `downloads`, the document goes there instead of into the entry.
+    fn entry(&self, downloads: Option<&mut Map<String, Value>>) -> String {
+        let Builtin { name, document, gallery, .. } = self;
+        let difficulty = match gallery["difficulty"].as_str() {
+            Some("beginner") => "Beginner",
+            Some("intermediate") => "Intermediate",
+            Some("advanced") => "Advanced",
+            _ => self.invalid("gallery.difficulty must be beginner, intermediate or advanced"),
+        };
+        let keywords: Vec<&str> =
+            gallery["keywords"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        let (title, json) = (document["title"].as_str().unwrap_or(name), document.to_string());
+        let json = match downloads {
+            Some(downloads) if name != DEFAULT_SCENARIO => {
+                downloads.insert(name.clone(), json.into());
+                None
+            }
+            _ => Some(json),
+        };
+        let [paper_title, url] = ["title", "url"].map(|key| gallery["paper"][key].as_str().unwrap_or_default());
+        let paper = format!("Paper {{ title: {paper_title:?}, url: {url:?} }}");
+        format!(
+            "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty}, keywords: &{keywords:?}, paper: {paper}, json: {json:?} }},\n"
+        )
+    }
+}
+
+/// Reads the exercises in the order of the course. The scripts in an exercise's folder become its `code.files`.
+fn exercises() -> Vec<Builtin> {
+    const FOLDER: &str = "static/course";
+    println!("cargo:rerun-if-changed={FOLDER}");
+    let exercise = |folder: PathBuf| {
+        let mut document = read_toml(&folder.join("exercise.toml"));
+        for path in files_in(&folder).iter().filter(|path| path.extension().is_some_and(|extension| extension == "js"))
+        {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            // A checkout with Windows line endings must build the same document.
+            document["code"]["files"][&*name] = read(path).replace("\r\n", "\n").into();
+        }
+        Builtin::new(folder, document)
+    };
+    let folders = files_in(Path::new(FOLDER)).into_iter().filter(|path| path.is_dir());
+    let mut exercises: Vec<Builtin> = folders.map(exercise).collect();
+    exercises.sort_by_key(Builtin::order);
+    exercises
+}
+
 /// The source that src/scenario/builtin.rs includes.
 fn scenarios() -> String {
     let mut entries = String::new();
     let is_site = env::var_os("CARGO_FEATURE_SITE").is_some()
         && env::var_os("CARGO_CFG_TARGET_ARCH").is_some_and(|architecture| architecture == "wasm32");
-    let mut downloads = serde_json::Map::new();
+    let mut downloads = is_site.then(Map::new);
     let mut categories = CATEGORIES.map(|category| (category, Vec::new()));
-    for (path, mut document) in documents("static/scenarios") {
-        let invalid = |problem: &str| -> ! { panic!("{}: {problem}", path.display()) };
-        let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let Some(gallery) = document.as_object_mut().and_then(|fields| fields.remove("gallery")) else {
-            invalid("add `gallery = { category = \"…\", order = 1, difficulty = \"beginner\" }`")
+    for (path, document) in documents("static/scenarios") {
+        let scenario = Builtin::new(path, document);
+        if scenario.gallery.is_null() {
+            scenario.invalid("add `gallery = { category = \"…\", order = 1, difficulty = \"beginner\" }`");
+        }
+        let Some((_, members)) = categories.iter_mut().find(|(category, _)| scenario.gallery["category"] == *category)
+        else {
+            scenario.invalid(&format!("gallery.category must be one of {CATEGORIES:?}"))
         };
-        let Some((_, members)) = categories.iter_mut().find(|(category, _)| gallery["category"] == *category) else {
-            invalid(&format!("gallery.category must be one of {CATEGORIES:?}"))
-        };
-        let order = gallery["order"].as_u64().unwrap_or_else(|| invalid("gallery.order must be a whole number"));
-        let difficulty = match gallery["difficulty"].as_str() {
-            Some("beginner") => "Beginner",
-            Some("intermediate") => "Intermediate",
-            Some("advanced") => "Advanced",
-            _ => invalid("gallery.difficulty must be beginner, intermediate or advanced"),
-        };
-        let keywords: Vec<&str> =
-            gallery["keywords"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-        let (title, json) = (document["title"].as_str().unwrap_or(&name), document.to_string());
-        let json = if is_site && name != DEFAULT_SCENARIO {
-            downloads.insert(name.clone(), json.into());
-            None
-        } else {
-            Some(json)
-        };
-        let [paper_title, url] = ["title", "url"].map(|key| gallery["paper"][key].as_str().unwrap_or_default());
-        let paper = format!("Paper {{ title: {paper_title:?}, url: {url:?} }}");
-        entries += &format!(
-            "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty}, keywords: &{keywords:?}, paper: {paper}, json: {json:?} }},\n"
-        );
-        members.push((order, name));
+        entries += &scenario.entry(downloads.as_mut());
+        members.push((scenario.order(), scenario.name));
     }
-    if is_site {
+    let exercises = exercises();
+    let exercise_names: Vec<&str> = exercises.iter().map(|exercise| &*exercise.name).collect();
+    entries.extend(exercises.iter().map(|exercise| exercise.entry(downloads.as_mut())));
+    if let Some(downloads) = downloads {
         // tools/scenario-files.mjs turns each entry into a script.
         write("downloads.json", &Value::from(downloads).to_string());
     }
@@ -86,6 +141,7 @@ fn scenarios() -> String {
         "/// The scenario that a page without a link opens.\n\
          pub const DEFAULT_SCENARIO: &str = {DEFAULT_SCENARIO:?};\n\
          static ENTRIES: &[Entry] = &[\n{entries}];\n\
+         const EXERCISES: &[&str] = &{exercise_names:?};\n\
          /// Each category with the names of its scenarios, in the order that their `gallery` tables give.\n\
          pub const SHELVES: [(&str, &[&str]); {}] = [{}];\n",
         rows.len(),
@@ -135,15 +191,21 @@ fn glossary() -> String {
 /// Parses the TOML files of a folder, sorted by name.
 fn documents(folder: &str) -> Vec<(PathBuf, Value)> {
     println!("cargo:rerun-if-changed={folder}");
-    let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{folder}: {error}"));
-    let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
+    let mut paths = files_in(Path::new(folder));
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
-    paths.sort();
     let parse = |path: PathBuf| {
         let document = read_toml(&path);
         (path, document)
     };
     paths.into_iter().map(parse).collect()
+}
+
+/// Lists a folder, sorted by name.
+fn files_in(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
+    paths.sort();
+    paths
 }
 
 /// Lists the files at the top of each system's folder, sorted by path.

@@ -15,6 +15,7 @@ export default [
     languageOptions: { globals: globals.browser, parserOptions: { ecmaFeatures: { jsx: true } } },
     rules: { eqeqeq: "error", "no-var": "error", "prefer-const": "error" },
   },
+  { files: ["static/course/**/*.js"], languageOptions: { sourceType: "commonjs" } },
   // Tools and tests run in Node, and pass functions to the browser.
   { files: ["tools/**", "tests/**"].map((folder) => `${folder}/*.{js,mjs,cjs}`), languageOptions: { globals: globals.node } },
 ];

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { buildSync, transformSync } from "esbuild";
 import { addEngineFiles, ENGINES } from "./engine-files.mjs";
 import { addQuickJsFiles } from "./quickjs-files.mjs";
-import { addScenarioFiles } from "./scenario-files.mjs";
+import { addScenarioFiles, isExerciseFile } from "./scenario-files.mjs";
 import { addSiteFiles } from "./site-files.mjs";
 import { addVersion } from "./version.mjs";
 
@@ -81,7 +81,7 @@ const version = addVersion(bundle, files());
 
 // A development build must not be served from a cache, so its service worker only removes an earlier one.
 if (release) {
-  const cached = files().filter((path) => !NOT_CACHED.test(path));
+  const cached = files().filter((path) => !NOT_CACHED.test(path) && !isExerciseFile(path));
   const entries = cached.map((path) => `"${path}": "${shortHash(read(path))}",`).join("\n  ");
   edit("offline.js", (script) => script.replace("@version@", version).replace("/* @files@ */", entries));
 } else {

@@ -4,6 +4,14 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+const EXERCISES = readdirSync("static/course");
+
+/**
+ * Returns whether a file of the bundle is the document, the page or a poster of an exercise.
+ * @param {string} path
+ */
+export const isExerciseFile = (path) => EXERCISES.some((name) => path.includes(`/${name}`));
+
 /**
  * Returns the file from the latest run of build.rs. Cargo keeps a folder for every configuration that it has built.
  * @param {boolean} release
@@ -17,7 +25,7 @@ function findDownloads(release) {
 }
 
 /**
- * Writes `scenarios/NAME.js`, and returns the names of all built-in scenarios.
+ * Writes `scenarios/NAME.js`, and returns the names of all built-in scenarios and exercises.
  * @param {string} bundle the folder of the build
  * @param {boolean} release
  */
@@ -29,5 +37,5 @@ export function addScenarioFiles(bundle, release) {
     writeFileSync(join(bundle, "scenarios", `${name}.js`), `faultlineAddScenario(${JSON.stringify(name)}, ${JSON.stringify(json)});\n`);
   }
   const files = readdirSync("static/scenarios").filter((file) => file.endsWith(".toml"));
-  return files.map((file) => file.replace(".toml", "")).sort();
+  return [...files.map((file) => file.replace(".toml", "")), ...EXERCISES].sort();
 }

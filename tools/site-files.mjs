@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 
 const GENERATED = ["posters", "motion", "s", "gallery.html", "glossary.html", "search.json"];
 const GALLERY_TEMPLATE = "static/site/gallery.html";
-const SCENARIOS = "static/scenarios";
+const SCENARIO_FOLDERS = ["static/scenarios", "static/course"];
 const CACHE = join(process.env.CARGO_TARGET_DIR ?? "target", "site");
 const GENERATOR_PID = `${CACHE}.pid`;
 const PLACEHOLDER = `<!doctype html><html lang="en"><meta http-equiv="refresh" content="5"><title>Faultline</title>
@@ -22,7 +22,8 @@ function faultlineSite(...args) {
 
 /** Returns the file that marks the cache as made from today's scenarios, glossary and gallery template. */
 function stampPath() {
-  const inputs = [GALLERY_TEMPLATE, "static/glossary.toml", ...readdirSync(SCENARIOS).map((name) => join(SCENARIOS, name))];
+  const paths = SCENARIO_FOLDERS.flatMap((folder) => readdirSync(folder, { recursive: true, encoding: "utf8" }).map((path) => join(folder, path)));
+  const inputs = [GALLERY_TEMPLATE, "static/glossary.toml", ...paths.filter((path) => /\.(toml|js)$/.test(path))];
   const hash = createHash("sha256");
   for (const path of inputs) hash.update(path).update(readFileSync(path));
   return join(CACHE, hash.digest("hex"));

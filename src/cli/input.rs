@@ -12,7 +12,7 @@ use crate::scenario::input::{Format, Input, decode};
 use crate::scenario::schema::Schema;
 use crate::scenario::spelling::respell_keys;
 use crate::scenario::{
-    Document, FaultPlan, Problem, ProblemKind, RecordingOptions, Tree, builtin, builtins, schema, search_builtins,
+    Document, FaultPlan, Problem, ProblemKind, RecordingOptions, Tree, all_builtins, builtin, schema, search_builtins,
 };
 use crate::sim::{Micros, SortedMap, Time, Value, nearest_hint};
 use crate::timeline::{Cursor, Moment};
@@ -234,7 +234,7 @@ fn not_found_error(text: &str, problem: Problem) -> CliError {
     }
     if path {
         let stem = Path::new(text).file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        return CliError::new(format!("there is no file \"{text}\"{}", nearest_hint(&stem, builtins())));
+        return CliError::new(format!("there is no file \"{text}\"{}", nearest_hint(&stem, all_builtins())));
     }
     if text.is_empty() {
         return CliError::new("expected a file, a link or the name of a built-in scenario, found nothing");

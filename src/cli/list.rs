@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 
 use crate::model;
 use crate::model::names::{Spelling, choice_name, spell_value};
-use crate::scenario::{Document, Parameter, SearchIndex, builtin, builtins, parameter_range};
+use crate::scenario::{Document, Parameter, SearchIndex, all_builtins, builtin, parameter_range};
 use crate::sim::{Field, FieldKind, Value};
 
 use super::Exit;
@@ -21,7 +21,7 @@ pub struct Args {
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let topic = args.topic.join(" ");
-    let names = if topic.is_empty() { builtins().collect() } else { SearchIndex::default().search(&topic) };
+    let names = if topic.is_empty() { all_builtins().collect() } else { SearchIndex::default().search(&topic) };
     let documents: Vec<Document> = names.into_iter().map(builtin).collect::<Result<_, _>>()?;
     if args.json {
         out.json(&Json::Array(documents.iter().map(as_json).collect()))?;

@@ -1,6 +1,7 @@
 //! `faultline site`: generates the parts of the website that derive from the scenarios: still and animated posters, a
 //! static page per scenario, the gallery cards, the search index and the glossary.
 
+mod exercise;
 mod glossary;
 mod lesson;
 mod motion;
@@ -10,7 +11,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::player::{Action, Player, property_results};
-use crate::scenario::{Difficulty, LessonStep, SearchIndex, builtin, builtins_by_category, difficulty, paper, title};
+use crate::scenario::{Difficulty, LessonStep, SearchIndex, builtin, difficulty, gallery_order, paper, title};
 use crate::scene::svg::Escaped;
 use crate::scene::{self, DisplayList, Theme};
 use crate::sim::Time;
@@ -48,7 +49,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         }
         read => read.map_err(|error| io_error(&gallery, &error))?,
     };
-    let order: Vec<_> = builtins_by_category().collect();
+    let order: Vec<_> = gallery_order().collect();
     let mut cards = String::new();
     let mut last = "";
     for (index, (category, name)) in order.iter().enumerate() {
@@ -142,13 +143,18 @@ fn card_html(player: &Player, name: &str, order: usize) -> String {
         let steps = document.guided_steps().iter().enumerate().filter(|(_, step)| is_wanted(step));
         steps.map(|(index, _)| index.to_string()).collect::<Vec<_>>().join(" ")
     };
-    let (steps, challenges) = (indices(|step| step.result.is_some()), indices(|step| step.challenge.is_some()));
+    let challenges = indices(|step| step.challenge.is_some());
+    // Progress in an exercise is stored like that in a lesson of one step.
+    let (steps, read) = match document.exercise {
+        Some(_) => ("0".to_owned(), "Read the task"),
+        None => (indices(|step| step.result.is_some()), "Read the lesson"),
+    };
     format!(
         "        <li class=\"card\" data-name=\"{name}\" data-level=\"{number}\" data-order=\"{order}\" \
          data-steps=\"{steps}\" data-challenges=\"{challenges}\">\n          \
          <a class=\"stage\" href=\"./#1.{name}\">{}<h3>{}</h3></a>\n          \
          <p>{}</p>\n          \
-         <p class=\"meta\"><span class=\"level\">{level}</span> <a href=\"s/{name}/\">Read the lesson</a></p>\n        \
+         <p class=\"meta\"><span class=\"level\">{level}</span> <a href=\"s/{name}/\">{read}</a></p>\n        \
          </li>\n",
         poster_html(name, ""),
         Escaped(&document.title),
@@ -159,7 +165,10 @@ fn card_html(player: &Player, name: &str, order: usize) -> String {
 /// Returns a scenario's static page, which serves link previews and can be read without running the simulation.
 fn scenario_page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]) -> String {
     let document = player.timeline().document();
-    let lesson = lesson::html(document);
+    let (content, open, purpose) = match document.exercise {
+        Some(_) => (exercise::html(document), "Open the exercise", "to edit the code and check it on many seeds"),
+        None => (lesson::html(document), "Open the lesson", "to predict each result and try it yourself"),
+    };
     let paper = paper(name).map(|paper| {
         format!("      <p>Read next: <a href=\"{}\">{}</a></p>\n", Escaped(paper.url), Escaped(paper.title))
     });
@@ -181,9 +190,11 @@ fn scenario_page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]
         .replace("{title}", &Escaped(&document.title).to_string())
         .replace("{summary}", &Escaped(&document.summary).to_string())
         .replace("{name}", name)
-        .replace("{lesson}", &(lesson + &paper.unwrap_or_default()))
+        .replace("{open}", open)
+        .replace("{purpose}", purpose)
         .replace("{held}", &list("Properties", properties.collect()))
         .replace("{simpler}", &list("Simplifications", simplifications.collect()))
         .replace("{before}", &nav_link(before, "before", "← "))
         .replace("{after}", &nav_link(after, "after", "Next: "))
+        .replace("{lesson}", &(content + &paper.unwrap_or_default()))
 }

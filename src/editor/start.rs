@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::scenario::schema::Schema;
-use crate::scenario::{Document, Tree, builtins};
+use crate::scenario::{Document, Tree, all_builtins};
 
 use super::{Draft, Editor, Insertion, MAX_EARLIER_DRAFTS, Page, path};
 
@@ -63,7 +63,7 @@ impl Editor {
             Start::Copy(document) => {
                 let mut tree = document.to_tree();
                 // Rename the copy, so that it is not mistaken for the built-in scenario.
-                if builtins().any(|name| name == document.name) {
+                if all_builtins().any(|name| name == document.name) {
                     path::set(&mut tree, "name", Tree::Text(format!("my-{}", document.name)));
                 }
                 Some(tree)
@@ -75,7 +75,7 @@ impl Editor {
             self.commit(Draft { tree: Rc::new(tree), text: None });
             self.initial_tree = self.draft.tree.clone();
             let is_builtin = match start {
-                Start::Copy(document) => builtins().any(|name| name == document.name),
+                Start::Copy(document) => all_builtins().any(|name| name == document.name),
                 other => matches!(other, Start::Template(_)),
             };
             self.template_tree = is_builtin.then(|| self.initial_tree.clone());

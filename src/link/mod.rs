@@ -18,7 +18,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use crate::scenario::schema::schema;
-use crate::scenario::{Document, Layout, MAX_DOCUMENT_BYTES, builtin, builtins, is_invisible, search_builtins};
+use crate::scenario::{Document, Layout, MAX_DOCUMENT_BYTES, all_builtins, builtin, is_invisible, search_builtins};
 use crate::sim::{SortedMap, Time, Value, nearest};
 use crate::timeline::{Cursor, Moment, SavedBranch, TimedAction};
 
@@ -162,7 +162,7 @@ pub struct Builtins;
 
 impl ScenarioCatalog for Builtins {
     fn names(&self) -> Vec<&str> {
-        builtins().collect()
+        all_builtins().collect()
     }
     fn find(&self, name: &str) -> Option<Document> {
         builtin(name).ok()

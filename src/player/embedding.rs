@@ -161,7 +161,9 @@ impl EmbedOptions {
             caption: String::new(),
             summary: document.summary.clone(),
             title: document.title.clone(),
-            builtin_name: crate::scenario::builtins().any(|name| name == document.name).then(|| document.name.clone()),
+            builtin_name: crate::scenario::all_builtins()
+                .any(|name| name == document.name)
+                .then(|| document.name.clone()),
             links: links(false),
             links_with_state: links(true),
             poster: None,

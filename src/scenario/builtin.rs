@@ -1,4 +1,8 @@
-//! The built-in documents: every file in static/scenarios, compiled in by the build script.
+//! The built-in documents: the scenarios in static/scenarios and the exercises in static/course, compiled in by the
+//! build script.
+//!
+//! Lookups by name find both. The public lists leave out the exercises, which have no lesson, need the JavaScript engine
+//! and violate their properties until they are solved.
 
 mod downloads;
 
@@ -47,7 +51,31 @@ pub fn builtins() -> impl Iterator<Item = &'static str> + Clone {
 
 /// Returns the name and title of each built-in scenario, sorted by name.
 pub fn titles() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
-    ENTRIES.iter().map(|entry| (entry.name, entry.title))
+    scenario_entries().map(|entry| (entry.name, entry.title))
+}
+
+fn scenario_entries() -> impl Iterator<Item = &'static Entry> + Clone {
+    ENTRIES.iter().filter(|entry| !EXERCISES.contains(&entry.name))
+}
+
+/// Returns the names of the exercises, in the order of the course.
+pub(crate) fn exercises() -> impl Iterator<Item = &'static str> + Clone {
+    EXERCISES.iter().copied()
+}
+
+/// Returns every name that [`builtin`] accepts: the scenarios, then the exercises.
+pub(crate) fn all_builtins() -> impl Iterator<Item = &'static str> + Clone {
+    ENTRIES.iter().map(|entry| entry.name)
+}
+
+/// Returns the categories of the gallery and the picker, with the names in each. The exercises come last.
+pub(crate) fn gallery_categories() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+    SHELVES.iter().copied().chain([("Write it yourself", EXERCISES)])
+}
+
+/// Returns the category and name of every scenario and exercise, in the gallery's order.
+pub(crate) fn gallery_order() -> impl Iterator<Item = (&'static str, &'static str)> {
+    gallery_categories().flat_map(|(category, names)| names.iter().map(move |name| (category, *name)))
 }
 
 /// Returns the category and name of every built-in scenario, in teaching order: the fundamentals come first.
@@ -57,7 +85,7 @@ pub fn builtins_by_category() -> impl Iterator<Item = (&'static str, &'static st
 
 /// Returns the title of a built-in scenario, or an empty string for an unknown name.
 pub fn title(name: &str) -> &'static str {
-    titles().find(|(other, _)| *other == name).map_or("", |(_, title)| title)
+    ENTRIES.iter().find(|entry| entry.name == name).map_or("", |entry| entry.title)
 }
 
 /// Returns the difficulty of a built-in scenario, or `None` for an unknown name.
@@ -90,7 +118,7 @@ pub fn search_builtins(query: &str) -> Vec<(&'static str, bool)> {
         let rank = |entry: &Entry| {
             [entry.name, entry.title].iter().chain(entry.keywords).take(max_terms).position(|term| matches(term))
         };
-        let mut ranked: Vec<_> = ENTRIES.iter().filter_map(|entry| Some((rank(entry)?, entry.name))).collect();
+        let mut ranked: Vec<_> = scenario_entries().filter_map(|entry| Some((rank(entry)?, entry.name))).collect();
         ranked.compact_sort();
         (!ranked.is_empty()).then(|| ranked.into_iter().take(MAX_RESULTS).map(|(_, name)| (name, exact)).collect())
     };
@@ -104,13 +132,13 @@ pub(crate) fn is_download(name: &str) -> bool {
     ENTRIES.iter().any(|entry| entry.name == name && entry.json.is_none())
 }
 
-/// Parses the built-in scenario with this name.
+/// Parses the built-in scenario or exercise with this name.
 ///
 /// # Errors
 /// Fails for an unknown name, and suggests the nearest one.
 pub fn builtin(name: &str) -> Result<Document, Problem> {
     let entry = ENTRIES.iter().find(|entry| entry.name == name);
-    let entry = entry.ok_or_else(|| Problem::unknown("", "built-in scenario", name, builtins()))?;
+    let entry = entry.ok_or_else(|| Problem::unknown("", "built-in scenario", name, all_builtins()))?;
     match entry.json {
         Some(json) => Document::from_builtin_json(json),
         None => downloads::parse(name),

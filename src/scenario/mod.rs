@@ -52,8 +52,9 @@ pub use builtin::{
     DEFAULT_SCENARIO, Difficulty, Paper, SHELVES, builtin, builtins, builtins_by_category, difficulty, keywords, paper,
     search_builtins, title, titles,
 };
+pub(crate) use builtin::{all_builtins, exercises, gallery_order};
 #[cfg(target_arch = "wasm32")]
-pub(crate) use builtin::{is_download, set_downloads};
+pub(crate) use builtin::{gallery_categories, is_download, set_downloads};
 pub use checker::MAX_PENDING_DEADLINES;
 pub use code::{Code, Exercise, Nemesis, NemesisFault};
 pub use commands::profile_between;

@@ -3,7 +3,7 @@
 //! The gallery has no wasm, so `static/site/search.js` repeats the scoring on the same index. A browser test compares
 //! the two.
 
-use super::{Document, builtin, builtins, keywords};
+use super::{Document, builtin, builtins, exercises, keywords, title};
 use crate::sim::CompactSort;
 
 /// Words that a question has besides its topic.
@@ -24,7 +24,7 @@ struct Entry {
     text: String,
 }
 
-/// An index of the built-in scenarios.
+/// An index of the built-in scenarios and exercises.
 #[derive(serde::Serialize)]
 pub struct SearchIndex(Vec<Entry>);
 
@@ -48,11 +48,20 @@ impl Entry {
             document.simplifications.iter().flat_map(|simplification| [&*simplification.what, &simplification.source]),
         );
         Entry {
-            name,
-            titles: [name, &document.title].map(normalize),
-            keywords: keywords(name).iter().map(|keyword| normalize(keyword)).collect(),
             summary: normalize(&document.summary),
             text: normalize(&texts.join(" . ")),
+            ..Entry::without_text(name)
+        }
+    }
+
+    /// Indexes only the name, title and keywords, for which the page need not download the document.
+    fn without_text(name: &'static str) -> Entry {
+        Entry {
+            name,
+            titles: [name, title(name)].map(normalize),
+            keywords: keywords(name).iter().map(|keyword| normalize(keyword)).collect(),
+            summary: String::new(),
+            text: String::new(),
         }
     }
 
@@ -72,7 +81,8 @@ impl Entry {
 
 impl Default for SearchIndex {
     fn default() -> SearchIndex {
-        SearchIndex(builtins().filter_map(|name| Some(Entry::new(name, &builtin(name).ok()?))).collect())
+        let scenarios = builtins().filter_map(|name| Some(Entry::new(name, &builtin(name).ok()?)));
+        SearchIndex(scenarios.chain(exercises().map(Entry::without_text)).collect())
     }
 }
 

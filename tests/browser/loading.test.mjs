@@ -103,7 +103,8 @@ test("every form of link shows its scenario's poster, and another run's is label
 test("the loader knows every scenario, and the bundle has its posters", async (t) => {
   const page = await stage.goto(t, stage.host.url);
   const known = await page.locator("script[data-scenarios]").getAttribute("data-scenarios");
-  const names = readdirSync(new URL("../../static/scenarios", import.meta.url)).map((file) => file.replace(".toml", ""));
+  const files = ["scenarios", "course"].flatMap((folder) => readdirSync(new URL(`../../static/${folder}`, import.meta.url)));
+  const names = files.map((file) => file.replace(".toml", ""));
   assert.deepEqual(known.split(" ").sort(), names.sort());
   const posters = names.flatMap((name) => ["dark", "dark-small", "light", "light-small"].map((variant) => `${name}-${variant}.svg`));
   assert.deepEqual(readdirSync(`${DIST}/posters`).sort(), posters.sort());

@@ -2,7 +2,8 @@
 
 /** Returns the first scenario of each category in the picker, or all. The native tests always cover all. */
 export function sampledScenarios(page) {
-  const selector = process.env.FAULTLINE_LONG ? "#scenario option" : "#scenario option:first-child";
+  // The exercises open in the code editor, which has its own tests.
+  const selector = `#scenario optgroup:not([label="Write it yourself"]) option${process.env.FAULTLINE_LONG ? "" : ":first-child"}`;
   return page.locator(selector).evaluateAll((options) => options.map((option) => option.value));
 }
 

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use crate::cli::output::CliError;
 use crate::cli::pool::map_parallel;
 use crate::player::{Player, SvgRecorder};
-use crate::scenario::{builtin, builtins};
+use crate::scenario::{all_builtins, builtin};
 use crate::scene::svg::StillFrame;
 
 /// Each poster's file name, whether it shows the first lesson step, and its size. That is about the size of the live
@@ -20,7 +20,7 @@ const VARIANTS: [(&str, bool, (f32, f32)); 4] = [
 
 /// Writes `motion/NAME/VARIANT.svg` for every built-in scenario.
 pub fn write_all(folder: &Path) -> Result<(), CliError> {
-    let names: Vec<_> = builtins().collect();
+    let names: Vec<_> = all_builtins().collect();
     map_parallel(names.len(), |index| write_variants(folder, names[index])).into_iter().collect()
 }
 

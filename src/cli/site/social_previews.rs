@@ -9,7 +9,7 @@ use crate::cli::output::CliError;
 use crate::cli::pool;
 use crate::cli::raster::Rasterizer;
 use crate::player::Player;
-use crate::scenario::{builtin, builtins_by_category};
+use crate::scenario::{builtin, gallery_order};
 use crate::scene::svg::Escaped;
 use crate::scene::{Anchor, ColorRole, DisplayList, Point, Text, Theme};
 use crate::views::{self, Rect};
@@ -39,7 +39,7 @@ pub fn write_all(folder: &Path, site: &str) -> Result<(), CliError> {
         write(&folder.join(file), render_card(name, Some(title))?)?;
     }
     let mut pages = vec![String::new(), "gallery.html".to_owned(), "tour.html".to_owned()];
-    let names: Vec<&str> = builtins_by_category().map(|(_, name)| name).collect();
+    let names: Vec<&str> = gallery_order().map(|(_, name)| name).collect();
     let cards = pool::map_parallel(names.len(), |index| render_card(names[index], None));
     for (name, card) in names.into_iter().zip(cards) {
         let page = format!("s/{name}/");

@@ -142,7 +142,11 @@ pub fn translatable_texts(document: &Document) -> Vec<(String, String)> {
         texts.extend(step.tasks.iter().map(|task| &*task.text));
     }
     let key = |text: &str| parse_markup(text).iter().map(TextSpan::text).collect();
-    texts.into_iter().filter(|text| !text.is_empty()).map(|text| (key(text), text.to_owned())).collect()
+    let marked_up = texts.into_iter().filter(|text| !text.is_empty()).map(|text| (key(text), text.to_owned()));
+    // An exercise has no lesson markup, so each of its paragraphs is its own key.
+    let exercise = document.exercise.iter().flat_map(|exercise| [&exercise.task].into_iter().chain(&exercise.hints));
+    let paragraphs = exercise.flat_map(|text| text.split("\n\n")).map(|text| (text.to_owned(), text.to_owned()));
+    marked_up.chain(paragraphs).collect()
 }
 
 /// Describes the open step's comparison: the parameter values to run beside the scenario's defaults.

@@ -6,7 +6,7 @@ use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use crate::player::{Action, CompareAction};
-use crate::scenario::{SHELVES, title, titles};
+use crate::scenario::{all_builtins, gallery_categories, title};
 use crate::ui::hooks::{
     LayoutAction, MenuKind, Overlay, Panel, Tab, use_document, use_language, use_layout, use_overlay, use_selector,
     use_session_handle,
@@ -121,8 +121,8 @@ fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
             </option>
         }
     };
-    let custom = titles().all(|(name, _)| props.name != name).then(|| {
-        let is_edited_copy = titles().any(|(_, title)| props.title == title);
+    let custom = all_builtins().all(|name| props.name != name).then(|| {
+        let is_edited_copy = all_builtins().any(|name| props.title == title(name));
         option(&props.name, &if is_edited_copy { tr!("{} (edited)", props.title) } else { props.title.to_string() })
     });
 
@@ -130,7 +130,7 @@ fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
         <label class="pick">
             <span class="unseen">{ lang.text("Scenario") }</span>
             <select ref={select} id="scenario" {onchange}>
-                for (category, names) in SHELVES.iter() {
+                for (category, names) in gallery_categories() {
                     <optgroup label={lang.attr(category)}>
                         { for names.iter().map(|name| option(name, title(name))) }
                     </optgroup>

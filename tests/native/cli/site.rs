@@ -19,6 +19,23 @@ static SITE: LazyLock<PathBuf> = LazyLock::new(|| {
     folder
 });
 
+const EXERCISES: [&str; 10] = [
+    "write-echo",
+    "write-unique-ids",
+    "write-broadcast",
+    "write-broadcast-partitions",
+    "write-efficient-broadcast",
+    "write-counter",
+    "write-log",
+    "write-transactions",
+    "write-leader-election",
+    "write-raft",
+];
+
+fn gallery_order() -> Vec<&'static str> {
+    builtins_by_category().map(|(_, name)| name).chain(EXERCISES).collect()
+}
+
 fn read(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
@@ -31,7 +48,7 @@ fn substrings_between<'a>(text: &'a str, start: &str, end: &str) -> Vec<&'a str>
 #[test]
 fn every_scenario_has_its_own_poster_in_both_themes() {
     let mut drawings = BTreeSet::new();
-    for name in builtins() {
+    for name in gallery_order() {
         let title = format!("<title>{}</title>", Escaped(&builtin(name).expect("a scenario").title));
         // The loading screen in style.css has the same backgrounds.
         for (theme, background) in [("light", "#fffdf7"), ("dark", "#10151c")] {
@@ -53,7 +70,7 @@ fn every_scenario_has_its_own_poster_in_both_themes() {
 #[test]
 fn thumbnail_text_is_legible_on_the_narrowest_card() {
     const CARD_WIDTH: f32 = 280.0;
-    for name in builtins() {
+    for name in gallery_order() {
         let thumbnail = read(&SITE.join(format!("posters/{name}-light-small.svg")));
         let numbers =
             |start| substrings_between(&thumbnail, start, "\"").into_iter().map(|n| n.parse::<f32>().unwrap());
@@ -67,15 +84,22 @@ fn thumbnail_text_is_legible_on_the_narrowest_card() {
 
 #[test]
 fn every_scenario_has_a_page_that_embeds_it_and_links_to_its_neighbors() {
-    let order: Vec<&str> = builtins_by_category().map(|(_, name)| name).collect();
+    let order = gallery_order();
     for (index, name) in order.iter().enumerate() {
         let document = builtin(name).expect("a scenario");
         let page = read(&SITE.join(format!("s/{name}/index.html")));
         assert_eq!(substrings_between(&page, "<h1>", "</h1>"), [Escaped(&document.title).to_string()]);
         assert!(page.contains(&Escaped(&document.summary).to_string()), "{name}");
         assert!(page.contains(&format!("?embed=1&amp;autoplay=visible#1.{name}\"")), "{name}");
-        let first = &document.lesson.as_ref().expect("a lesson").steps[0];
-        assert!(page.contains(&Escaped(&first.title).to_string()), "{name}: the lesson is missing");
+        if let Some(exercise) = &document.exercise {
+            let opening = exercise.task.split(['`', '\n']).next().unwrap();
+            assert!(page.contains(&Escaped(opening).to_string()), "{name}: the task is missing");
+            assert!(page.contains("<pre><code>const node = "), "{name}: the starter code is missing");
+            assert_eq!(page.matches("<summary>Hint ").count(), exercise.hints.len(), "{name}");
+        } else {
+            let first = &document.lesson.as_ref().expect("a lesson").steps[0];
+            assert!(page.contains(&Escaped(&first.title).to_string()), "{name}: the lesson is missing");
+        }
         let previous = index.checked_sub(1).map(|index| order[index]);
         let next = order.get(index + 1).copied();
         assert_eq!(substrings_between(&page, "class=\"before\" href=\"../", "/"), previous.as_slice());
@@ -86,7 +110,7 @@ fn every_scenario_has_a_page_that_embeds_it_and_links_to_its_neighbors() {
 #[test]
 fn gallery_has_one_card_per_scenario_in_order() {
     let gallery = read(&SITE.join("gallery.html"));
-    let order: Vec<&str> = builtins_by_category().map(|(_, name)| name).collect();
+    let order = gallery_order();
     assert_eq!(substrings_between(&gallery, "data-name=\"", "\""), order);
     assert_eq!(substrings_between(&gallery, "<img src=\"posters/", "-light-small.svg"), order);
     assert_eq!(substrings_between(&gallery, "<a href=\"s/", "/"), order);
@@ -99,8 +123,8 @@ fn search_index_has_the_words_of_every_lesson() {
     let index: BTreeMap<String, String> =
         entries.iter().map(|entry| (field(entry, "name"), field(entry, "text"))).collect();
     assert_eq!(index.len(), entries.len(), "each scenario is listed once");
-    assert_eq!(index.keys().map(String::as_str).collect::<BTreeSet<_>>(), builtins().collect());
-    assert!(index.values().all(|words| !words.is_empty()));
+    assert_eq!(index.keys().map(String::as_str).collect::<BTreeSet<_>>(), gallery_order().into_iter().collect());
+    assert!(builtins().all(|name| !index[name].is_empty()));
     assert!(index["raft"].split(' ').any(|word| word == "election"));
 }
 
@@ -125,7 +149,7 @@ fn published_pages_have_cards_and_describe_their_embeds() {
     let output = command.arg("site").arg(&folder).args(["--published", site]).output().expect("the binary starts");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let sitemap = read(&folder.join("sitemap.xml"));
-    for name in builtins() {
+    for name in gallery_order() {
         let page = folder.join("s").join(name);
         let png = fs::read(page.join("card.png")).expect("a picture");
         assert_eq!((&png[1..4], &png[16..24]), (&b"PNG"[..], &[0, 0, 4, 176, 0, 0, 2, 118][..]), "1200×630");

@@ -4,7 +4,7 @@ use yew::platform::spawn_local;
 use yew::prelude::*;
 
 use crate::player::Action;
-use crate::scenario::{SearchIndex, builtins, builtins_by_category, title};
+use crate::scenario::{SearchIndex, builtins, gallery_order, title};
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Button, Dialog};
 use crate::ui::hooks::{use_language, use_overlay, use_session_handle};
@@ -32,9 +32,7 @@ pub fn SearchDialog() -> Html {
     if matches.is_empty() {
         // An empty query lists all scenarios, and one in another language matches their translated titles.
         matches.extend(
-            builtins_by_category()
-                .map(|(_, name)| name)
-                .filter(|name| lang.translate(title(name)).contains(query.trim())),
+            gallery_order().map(|(_, name)| name).filter(|name| lang.translate(title(name)).contains(query.trim())),
         );
     }
     let open = Callback::from(move |name: &'static str| {
@@ -49,8 +47,7 @@ pub fn SearchDialog() -> Html {
         }
     };
     let oninput = move |event: InputEvent| query.set(dom::input_value(&event));
-    let category =
-        |name: &str| builtins_by_category().find(|(_, other)| *other == name).map_or("", |(category, _)| category);
+    let category = |name: &str| gallery_order().find(|(_, other)| *other == name).map_or("", |(category, _)| category);
 
     html! {
         <Dialog title="Find a scenario" initial_focus={&field}>

@@ -1,0 +1,11 @@
+const node = require("faultline/node");
+
+const seen = new Set();
+
+node.on("broadcast", (request) => {
+  seen.add(request.body.message);
+  node.reply(request, { type: "broadcast_ok" });
+});
+node.on("read", (request) => node.reply(request, { type: "read_ok", messages: [...seen] }));
+node.on("gossip", ({ body }) => body.messages.forEach((message) => seen.add(message)));
+setInterval(() => node.neighbors.forEach((peer) => node.send(peer, { type: "gossip", messages: [...seen] })), 1000);

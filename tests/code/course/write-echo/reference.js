@@ -1,0 +1,5 @@
+const node = require("faultline/node");
+
+node.on("echo", (request) => {
+  node.reply(request, { type: "echo_ok", echo: request.body.echo });
+});
