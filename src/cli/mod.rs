@@ -30,10 +30,12 @@ mod pool;
 mod raster;
 mod report;
 mod run;
+mod search;
 mod site;
 mod suites;
 mod svg;
 mod swarm;
+mod test;
 mod trace;
 mod validate;
 mod verify;
@@ -89,6 +91,8 @@ enum Command {
     /// Try random seeds and faults until a property is violated, then shrink the faults to a minimal set
     #[command(visible_alias = "find-failure")]
     Hunt(hunt::Args),
+    /// Test your own nodes against one of Maelstrom's workloads or an exercise, and explain any failure
+    Test(Box<test::Args>),
     /// Generate the website's images and pages from the built-in scenarios
     Site(site::Args),
     /// Create a link to a scenario at a given time, or decode a link
@@ -234,6 +238,7 @@ fn execute(cli: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
         Command::Film(args) => film::main(args, path, &mut out),
         Command::Report(args) => report::main(args, &mut out),
         Command::Hunt(args) => hunt::main(args, &mut out),
+        Command::Test(args) => test::main(args, path, &mut out),
         Command::Site(args) => site::main(args, &mut out),
         Command::Link(args) => link::main(args, &mut out),
         Command::Check(args) => check::main(args, &mut out),

@@ -72,6 +72,8 @@ pub use input::{recording, recording_with};
 pub use lesson::{
     Answer, Challenge, LessonTool, Measurement, Screen, ScriptedAction, StepAction, StepResult, StepSetup, ValueUnit,
 };
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use limits::MAX_CODE_NODES;
 pub use limits::MAX_DOCUMENT_BYTES;
 pub(crate) use limits::{MAX_LIST_LEN, name_error};
 pub use parameters::parameter_range;

@@ -362,6 +362,11 @@ impl FaultSearch {
         self.until
     }
 
+    /// Returns the inputs of the run in progress, with the cursor at its end.
+    pub(crate) fn current_run(&self) -> Moment {
+        Moment { cursor: Cursor { at: self.until, steps: None }, ..self.moment(self.timeline.seed(), &self.faults) }
+    }
+
     /// Executes only the run with this index, from 0, and returns its result. Returns `None` as soon as a property is
     /// violated or `is_needed` returns false.
     pub(crate) fn try_run(self, index: u32, is_needed: impl Fn() -> bool) -> Option<PassedRun> {

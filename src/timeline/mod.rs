@@ -21,9 +21,9 @@ mod undo;
 
 pub use branches::{Branch, BranchId, MAX_BRANCHES};
 pub use breakpoints::{BreakCondition, MAX_BREAKPOINTS};
-pub use fault_search::{Counterexample, FaultSearch, MAX_RUNS};
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use fault_search::{PassedRun, UntriggeredChecks};
+pub(crate) use fault_search::UntriggeredChecks;
+pub use fault_search::{Counterexample, FaultSearch, MAX_RUNS};
 pub use highlights::{Highlights, MAX_HIGHLIGHTS};
 pub(crate) use lesson::{ScriptRunner, StepStart};
 pub use marks::{Mark, MarkKind, MarkTrack};

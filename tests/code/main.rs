@@ -2,6 +2,10 @@
 #![cfg(not(target_arch = "wasm32"))]
 #![expect(clippy::disallowed_methods, reason = "the tests read and write programs")]
 
+#[expect(dead_code, reason = "the other test targets use the rest")]
+#[path = "../shared/binary.rs"]
+mod binary;
+
 mod command;
 
 mod course;

@@ -52,6 +52,8 @@ const MAY_NAME_SYSTEMS: &[&str] = &[
     // The architecture builder's objectives and its first group are for particular components.
     "src/editor/design.rs",
     "src/editor/start.rs",
+    // `faultline test` runs Maelstrom's workloads.
+    "src/cli/test",
 ];
 
 /// The modules that may do I/O: the browser in `ui`, files and the terminal in `cli`.

@@ -18,7 +18,9 @@ use crate::model::{KindInfo, System};
 use crate::sim::Naming;
 
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use workload::{Statistics, Workload, statistics};
+pub(crate) use stdio::{INIT_TIMEOUT, UNKNOWN_DESTINATION};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use workload::{ConsistencyModel, Statistics, Topology, Workload, WorkloadConfig, statistics};
 
 /// The kind of the node that hosts all clients.
 const WORKLOAD_KIND: &str = "workload";

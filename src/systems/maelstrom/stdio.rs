@@ -18,12 +18,12 @@ use super::protocol::{Envelope, INIT_CLIENT, is_client, resolve, role_of};
 const LOG_ON_STDOUT: ViolationKind = ViolationKind::new("log-on-stdout");
 const INVALID_JSON: ViolationKind = ViolationKind::new("invalid-json");
 const MALFORMED_MESSAGE: ViolationKind = ViolationKind::new("malformed-message");
-const UNKNOWN_DESTINATION: ViolationKind = ViolationKind::new("unknown-destination");
+pub(crate) const UNKNOWN_DESTINATION: ViolationKind = ViolationKind::new("unknown-destination");
 const MISSING_IN_REPLY_TO: ViolationKind = ViolationKind::new("missing-in-reply-to");
 const NO_INIT_OK: ViolationKind = ViolationKind::new("no-init-ok");
 
 /// How long a program has to answer `init`.
-pub(super) const INIT_TIMEOUT: Micros = Micros::secs(10);
+pub(crate) const INIT_TIMEOUT: Micros = Micros::secs(10);
 const MAX_QUOTED_CHARS: usize = 200;
 const MAX_LOGGED_CHARS: usize = 1_000;
 

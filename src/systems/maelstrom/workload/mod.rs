@@ -23,4 +23,6 @@ pub(crate) use reply::{Outcome, Reply};
 pub(crate) use request::{MicroOp, Request};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use statistics::{Statistics, statistics};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use topology::Topology;
 pub(super) use value_set::ValueSet;

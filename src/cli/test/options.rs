@@ -1,0 +1,167 @@
+//! The options that describe a workload and its cluster, with Maelstrom's names, units and defaults.
+
+use std::ops::RangeInclusive;
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{ValueEnum, value_parser};
+
+use crate::scenario::NemesisFault;
+use crate::sim::{Choice, Micros};
+use crate::systems::maelstrom::{ConsistencyModel, Topology, Workload};
+
+const DEFAULT_NODE_COUNT: u32 = 5;
+
+#[derive(clap::Args)]
+#[command(next_help_heading = "Workload")]
+pub struct WorkloadOptions {
+    /// The requests that the clients send
+    #[arg(long, short, value_name = "NAME", default_value = "lin-kv", value_parser = choice::<Workload>())]
+    pub workload: Workload,
+    /// Number of nodes, which are named n0, n1, … [default: 5]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..))]
+    node_count: Option<u32>,
+    /// A list of nodes, in place of --node-count. Only their number is used
+    #[arg(long, short, alias = "node", value_name = "NAMES", value_delimiter = ',')]
+    nodes: Vec<String>,
+    /// How long the clients send requests
+    #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = parse_seconds)]
+    pub time_limit: Micros,
+    /// Mean number of requests per second, over all clients
+    #[arg(long, value_name = "N", default_value = "5", value_parser = parse_positive)]
+    pub rate: f64,
+    /// Number of clients. 2n means 2 per node
+    #[arg(long, value_name = "N", default_value = "1n", value_parser = parse_concurrency)]
+    concurrency: Concurrency,
+    /// Mean delay of a message between nodes, or between a node and a service
+    #[arg(long, value_name = "MS", default_value = "0", value_parser = parse_latency)]
+    pub latency: Micros,
+    /// The distribution of that delay
+    #[arg(long, value_name = "NAME", default_value = "constant")]
+    pub latency_dist: LatencyDistribution,
+    /// The neighbors that the broadcast workload suggests: grid, line, total, tree2 (or tree), tree3 or tree4
+    #[arg(long, value_name = "NAME", default_value = "grid", value_parser = parse_topology)]
+    pub topology: Topology,
+    /// The faults to inject, separated by commas: partition, kill, pause
+    #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = parse_choice::<NemesisFault>)]
+    pub nemesis: Vec<NemesisFault>,
+    /// Mean length of a fault, and of the gap before the next. It is shortened if fewer than 2 faults would fit
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = parse_seconds)]
+    pub nemesis_interval: Micros,
+    /// The share of requests that must succeed: total, or a number from 0 to 1
+    #[arg(long, value_name = "SHARE", value_parser = parse_availability)]
+    pub availability: Option<f64>,
+    /// The isolation levels that transactions must have, separated by commas, such as read-committed
+    #[arg(long, value_name = "MODELS", default_value = "strict-serializable", value_delimiter = ',')]
+    #[arg(value_parser = parse_choice::<ConsistencyModel>)]
+    consistency_models: Vec<ConsistencyModel>,
+    /// Number of keys in use at a time
+    #[arg(long, value_name = "N")]
+    pub key_count: Option<u32>,
+    /// Fail if the nodes and services send more messages per operation
+    #[arg(long, value_name = "N", value_parser = parse_positive)]
+    pub max_messages_per_op: Option<f64>,
+    /// For broadcast and g-set: fail if the median stable latency is higher
+    #[arg(long, value_name = "MS", value_parser = parse_latency_limit)]
+    pub max_median_latency: Option<Micros>,
+    /// For broadcast and g-set: fail if any value's stable latency is higher
+    #[arg(long, value_name = "MS", value_parser = parse_latency_limit)]
+    pub max_latency: Option<Micros>,
+    #[arg(long, hide = true)]
+    max_txn_length: Option<u32>,
+    #[arg(long, hide = true)]
+    max_writes_per_key: Option<u32>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+pub enum LatencyDistribution {
+    Constant,
+    Uniform,
+    Exponential,
+}
+
+#[derive(Clone, Copy)]
+enum Concurrency {
+    Total(u32),
+    PerNode(u32),
+}
+
+impl WorkloadOptions {
+    pub fn node_count(&self) -> u32 {
+        self.node_count.unwrap_or(if self.nodes.is_empty() { DEFAULT_NODE_COUNT } else { self.nodes.len() as u32 })
+    }
+
+    pub fn client_count(&self) -> u32 {
+        match self.concurrency {
+            Concurrency::Total(count) => count,
+            Concurrency::PerNode(count) => count.saturating_mul(self.node_count()),
+        }
+    }
+
+    /// Returns the strongest of the models, which forbids everything that the others do.
+    pub fn consistency_model(&self) -> Option<ConsistencyModel> {
+        self.consistency_models.iter().copied().max_by_key(|model| model.index())
+    }
+
+    /// Names the options that were given and have no effect.
+    pub fn warnings(&self) -> Vec<String> {
+        let ignored = [("--max-txn-length", self.max_txn_length), ("--max-writes-per-key", self.max_writes_per_key)];
+        let given = ignored.into_iter().filter(|(_, value)| value.is_some());
+        given
+            .map(|(flag, _)| format!("warning: {flag} is accepted for Maelstrom's command lines, but has no effect"))
+            .collect()
+    }
+}
+
+/// Like [`parse_choice`], and lists the choices in the help.
+fn choice<T: Choice + Send + Sync>() -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(T::WORDS.iter().copied()).try_map(|word| parse_choice::<T>(&word))
+}
+
+fn parse_choice<T: Choice>(text: &str) -> Result<T, String> {
+    let index = T::WORDS.iter().position(|word| *word == text.trim());
+    index.map(|index| T::ALL[index]).ok_or_else(|| format!("expected one of {}", T::WORDS.join(", ")))
+}
+
+fn parse_topology(text: &str) -> Result<Topology, String> {
+    parse_choice(if text == "tree" { "tree2" } else { text })
+}
+
+fn parse_positive(text: &str) -> Result<f64, &'static str> {
+    text.parse().ok().filter(|number: &f64| number.is_finite() && *number > 0.0).ok_or("expected a number above 0")
+}
+
+fn parse_availability(text: &str) -> Result<f64, &'static str> {
+    let share = if text == "total" { Some(1.0) } else { text.parse::<f64>().ok() };
+    share.filter(|share| (0.0..=1.0).contains(share)).ok_or("expected total, or a number from 0 to 1")
+}
+
+fn parse_concurrency(text: &str) -> Result<Concurrency, &'static str> {
+    let count = |digits: &str| digits.parse::<u32>().ok().filter(|count| *count > 0);
+    let concurrency = match text.strip_suffix('n') {
+        Some(digits) => count(digits).map(Concurrency::PerNode),
+        None => count(text).map(Concurrency::Total),
+    };
+    concurrency.ok_or("expected a number of clients, such as 10, or a number per node, such as 2n")
+}
+
+fn parse_seconds(text: &str) -> Result<Micros, String> {
+    parse_duration(text, "s", Micros::ms(10)..=Micros::secs(86_400))
+}
+
+fn parse_latency(text: &str) -> Result<Micros, String> {
+    parse_duration(text, "ms", Micros::ZERO..=Micros::secs(60))
+}
+
+fn parse_latency_limit(text: &str) -> Result<Micros, String> {
+    parse_duration(text, "ms", Micros(1)..=Micros::secs(3_600))
+}
+
+/// Parses a duration, whose unit may be omitted.
+fn parse_duration(text: &str, default_unit: &str, range: RangeInclusive<Micros>) -> Result<Micros, String> {
+    let unit = if text.ends_with(|c: char| c.is_ascii_digit()) { default_unit } else { "" };
+    let duration = Micros::parse(&format!("{text}{unit}"))?;
+    range
+        .contains(&duration)
+        .then_some(duration)
+        .ok_or_else(|| format!("expected {} to {}", range.start(), range.end()))
+}

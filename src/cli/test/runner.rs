@@ -1,0 +1,56 @@
+//! Runs a scenario on many seeds in parallel, and shrinks the first failure, with the same result as the page's check.
+
+use std::time::Duration;
+
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+
+use crate::cli::output::CliError;
+use crate::cli::search::Sharding;
+use crate::scenario::Run;
+use crate::timeline::{FaultSearch, Moment};
+
+use super::failure::Failure;
+use super::report::{RunSummary, TestResult};
+
+const SPINNER_INTERVAL: Duration = Duration::from_millis(100);
+
+pub fn run(start: Moment, runs: u32, sharding: &Sharding) -> Result<TestResult, CliError> {
+    if let Some(reason) = Run::new(start.document.clone(), start.seed)?.nothing_to_check() {
+        return Err(CliError::new(format!("there is nothing to check: {reason}")));
+    }
+    let mut search = FaultSearch::over_seeds(&start, runs)?;
+    let indices = sharding.indices(runs);
+    // It counts simulated time, so that it also moves during a single run.
+    let progress = ProgressBar::new(search.until().0.saturating_mul(indices.len() as u64))
+        .with_style(style("{bar:40} {percent}%"))
+        .with_finish(ProgressFinish::AndClear);
+    let mut summaries = sharding.passing_runs(&start, &indices, |start, index, is_needed| {
+        let mut counted = 0;
+        let mut count =
+            |run: &Run| progress.inc(run.world.now().0 - std::mem::replace(&mut counted, run.world.now().0));
+        let timeline = FaultSearch::over_seeds(start, runs).ok()?.complete_run(index, |run| {
+            count(run);
+            is_needed()
+        })?;
+        count(timeline.run());
+        Some(RunSummary::new(timeline.run(), &timeline.moment()))
+    })?;
+    let mut failure = None;
+    if let Some(index) = indices.get(summaries.len()) {
+        progress.set_style(style("{spinner} Found a violation. Shrinking its faults…"));
+        progress.enable_steady_tick(SPINNER_INTERVAL);
+        match search.shrink(*index) {
+            Some(counterexample) => failure = Some(Failure::replay(counterexample)?),
+            None => summaries.push(RunSummary {
+                seed: start.seed.wrapping_add(u64::from(*index)),
+                inconclusive: Some("It failed once, but not when it was repeated.".to_owned()),
+                ..RunSummary::default()
+            }),
+        }
+    }
+    Ok(TestResult { start, shard: sharding.label(), runs: summaries, failure })
+}
+
+fn style(template: &str) -> ProgressStyle {
+    ProgressStyle::with_template(template).expect("the template is valid")
+}

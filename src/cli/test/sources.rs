@@ -1,0 +1,131 @@
+//! Reads a JavaScript program from disk. Only the files that it imports are read, because they all travel in a link.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use crate::cli::input;
+use crate::cli::output::CliError;
+use crate::scenario::{Code, MAX_LIST_LEN, Problem};
+
+use super::imports;
+
+const MAX_PROGRAM_MB: u64 = 8;
+/// The endings that an import may omit, in the order in which the module loader tries them.
+const OMITTED_ENDINGS: [&str; 11] =
+    ["", ".js", ".mjs", ".cjs", ".json", "/index.js", "/index.mjs", "/index.cjs", "/index.json", ".ts", "/index.ts"];
+/// The main file of a folder whose package.json names none.
+const MAIN_FILES: [&str; 2] = ["main", "index"];
+
+#[derive(Debug, thiserror::Error)]
+pub enum SourceError {
+    #[error("{0}: cannot be read: {1}")]
+    Unreadable(PathBuf, std::io::Error),
+    #[error("{0}: {1}")]
+    Invalid(PathBuf, Problem),
+    #[error("{0}: expected a JavaScript file, or a folder with main.js, index.js or a package.json with \"main\"")]
+    NoMain(PathBuf),
+    #[error(
+        "{0}: TypeScript must be bundled first: esbuild FILE --bundle --platform=node --external:faultline/node --outfile=main.js"
+    )]
+    TypeScript(PathBuf),
+    #[error("{0}: with this file, the program exceeds the limit of {MAX_LIST_LEN} files or {MAX_PROGRAM_MB} MB")]
+    TooLarge(PathBuf),
+}
+
+impl From<SourceError> for CliError {
+    fn from(error: SourceError) -> CliError {
+        CliError::new(error.to_string())
+    }
+}
+
+pub struct Program {
+    pub code: Code,
+    /// The folder to which the paths in `code` are relative: the deepest that no import leaves.
+    pub root: PathBuf,
+}
+
+impl Program {
+    /// Reads a main file, or a folder's main file, with its imports. An import that names no file is left for the
+    /// program to catch, or to fail on at its line.
+    pub fn read(path: &Path) -> Result<Program, SourceError> {
+        let main = find_main(path)?;
+        let mut root = main.parent().unwrap_or(&main).to_owned();
+        let (mut files, mut pending, mut bytes) = (BTreeMap::new(), vec![main.clone()], 0);
+        while let Some(file) = pending.pop() {
+            if files.contains_key(&file) {
+                continue;
+            }
+            if file.extension().is_some_and(|extension| extension == "ts" || extension == "mts") {
+                return Err(SourceError::TypeScript(file));
+            }
+            bytes += file.metadata().map_err(|error| SourceError::Unreadable(file.clone(), error))?.len();
+            if files.len() == MAX_LIST_LEN || bytes > MAX_PROGRAM_MB << 20 {
+                return Err(SourceError::TooLarge(file));
+            }
+            let text = input::read(&file).map_err(|problem| SourceError::Invalid(file.clone(), problem))?;
+            for (imported, top) in imports::specifiers(&text).into_iter().filter_map(|name| resolve(&file, name)) {
+                pending.push(imported);
+                if root.starts_with(&top) {
+                    root = top;
+                }
+            }
+            files.insert(file, text);
+        }
+        let relative = |file: &Path| {
+            let parts: Vec<_> = file.iter().skip(root.iter().count()).map(|part| part.to_string_lossy()).collect();
+            parts.join("/")
+        };
+        let files = files.into_iter().map(|(file, text)| (relative(&file), text)).collect();
+        Ok(Program { code: Code { main: relative(&main), files }, root })
+    }
+
+    /// Returns the paths of its files on disk.
+    pub fn paths(&self) -> Vec<String> {
+        self.code.files.keys().map(|path| self.root.join(path).to_string_lossy().into_owned()).collect()
+    }
+}
+
+fn find_main(path: &Path) -> Result<PathBuf, SourceError> {
+    let canonical = |path: &Path| path.canonicalize().map_err(|error| SourceError::Unreadable(path.to_owned(), error));
+    let found = canonical(path)?;
+    if found.is_file() {
+        return Ok(found);
+    }
+    let manifest = Some(found.join("package.json")).filter(|file| file.is_file());
+    let manifest: Option<serde_json::Value> =
+        manifest.and_then(|file| serde_json::from_str(&input::read(file).ok()?).ok());
+    let declared = manifest.as_ref().and_then(|manifest| manifest["main"].as_str());
+    let main = declared.into_iter().chain(MAIN_FILES).find_map(|name| complete(&found.join(name)));
+    canonical(&main.ok_or_else(|| SourceError::NoMain(path.to_owned()))?)
+}
+
+/// Returns the file that a relative specifier names, and the highest folder on the way there.
+fn resolve(importer: &Path, specifier: &str) -> Option<(PathBuf, PathBuf)> {
+    if !matches!(specifier.split('/').next(), Some("." | "..")) || specifier.contains(['\\', ':']) {
+        return None;
+    }
+    let mut path = importer.parent()?.to_owned();
+    let mut top = path.clone();
+    for part in specifier.split('/') {
+        match part {
+            "" | "." => {}
+            ".." => path = path.parent()?.to_owned(),
+            _ => path.push(part),
+        }
+        if top.starts_with(&path) {
+            top.clone_from(&path);
+        }
+    }
+    if matches!(specifier.rsplit('/').next(), Some("" | "." | "..")) {
+        path.push("index");
+    }
+    Some((complete(&path)?, top))
+}
+
+fn complete(path: &Path) -> Option<PathBuf> {
+    let with_ending = |ending: &&str| match ending.strip_prefix('/') {
+        Some(name) => path.join(name),
+        None => path.with_added_extension(ending.trim_start_matches('.')),
+    };
+    OMITTED_ENDINGS.iter().map(with_ending).find(|file| file.is_file())
+}
