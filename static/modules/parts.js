@@ -29,13 +29,23 @@ export function loadScript(path, hasRun, fetchPriority = "auto") {
       script.onload = script.onerror = () => {
         script.remove();
         scripts.delete(path);
-        if (hasRun()) resolve();
-        else reject(new Error(`cannot load ${path}`));
+        if (!hasRun()) return reject(new Error(`cannot load ${path}`));
+        resolve();
+        // A sandboxed frame has no service worker.
+        keepOffline(path).catch(() => {});
       };
       document.head.append(script);
     });
   scripts.set(path, loading);
   return loading;
+}
+
+/**
+ * Has the service worker cache a script that it does not download for every visitor.
+ * @param {string} path
+ */
+async function keepOffline(path) {
+  (await navigator.serviceWorker.ready).active?.postMessage({ used: path });
 }
 
 /**

@@ -5,6 +5,8 @@ const VERSION = "@version@";
 const FILES = {
   /* @files@ */
 };
+/** The files that are cached only once a page has used them. */
+const ON_DEMAND = [/* @on-demand@ */];
 
 // An origin may have other pages, and other copies of this one, with workers of their own.
 const OURS = `faultline ${registration.scope} `;
@@ -61,7 +63,8 @@ async function keep(cache, path) {
 addEventListener("install", (event) => {
   const all = async () => {
     const cache = await caches.open(cacheOf(VERSION));
-    await Promise.all(Object.keys(FILES).map((path) => keep(cache, path)));
+    const isWanted = async (path) => !ON_DEMAND.includes(path) || caches.match(path);
+    await Promise.all(Object.keys(FILES).map(async (path) => (await isWanted(path)) && keep(cache, path)));
   };
   event.waitUntil(all());
 });
@@ -77,6 +80,11 @@ addEventListener("activate", (event) => {
 });
 
 addEventListener("message", ({ data }) => data === "take over" && skipWaiting());
+
+addEventListener("message", (event) => {
+  const path = event.data?.used;
+  if (ON_DEMAND.includes(path)) event.waitUntil(caches.open(cacheOf(VERSION)).then((cache) => keep(cache, path)));
+});
 
 /**
  * Returns the key in FILES that a URL refers to, or undefined if this version has no such file.

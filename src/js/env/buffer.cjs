@@ -90,7 +90,7 @@ class Buffer extends Uint8Array {
     return this.subarray(start, end);
   }
 
-  /** @param {number | string | Uint8Array} value */
+  /** @param {number | string | Uint8Array} value @returns {number} */
   indexOf(value, start = 0) {
     return typeof value === "number" ? super.indexOf(value, start) : toLatin1(this).indexOf(toLatin1(Buffer.from(value)), start);
   }

@@ -25,7 +25,7 @@ function write(key, json = "") {
   store(key, json);
   if (usedChars > MAX_DISK_MB << 20) stopAtLimit(`it stored more than ${MAX_DISK_MB} MB on its disk.`);
   if (entries.size > MAX_KEYS) stopAtLimit(`it stored more than ${MAX_KEYS} keys on its disk.`);
-  emit("W", locateOutput(), JSON.stringify(key) + "\t" + json);
+  emit("W", locateOutput(write), JSON.stringify(key) + "\t" + json);
   return new Promise((resolve) => pendingWrites.push(resolve));
 }
 

@@ -14,9 +14,14 @@ function reportException(error, prefix = "") {
   } catch (nested) {
     error = nested;
   }
+  fail(error, prefix);
+}
+
+/** @param {unknown} error */
+function fail(error, prefix = "") {
   const location = locateError(error);
   const [cause, text] = classify(error, prefix);
-  stop(cause, text, location);
+  return stop(cause, text, location);
 }
 
 /** @param {unknown} reason @param {Promise<unknown>} promise */
@@ -30,10 +35,11 @@ function classify(error, prefix) {
     if (!(error instanceof Error)) return ["uncaught-exception", (prefix || "it threw ") + inspect(error)];
     const unsupported = explainUnsupported(error);
     if (unsupported) return ["unsupported-api", unsupported];
+    if (compileErrors.has(error) && error.message.endsWith(": ''")) return ["syntax-error", "SyntaxError: the file ends too early. Look for a missing bracket."];
     return compileErrors.has(error) ? ["syntax-error", `${error}`] : ["uncaught-exception", `${prefix}${error}`];
   } catch {
     return ["uncaught-exception", "it threw a value that cannot be printed."];
   }
 }
 
-module.exports = { reportException, reportRejection };
+module.exports = { fail, reportException, reportRejection };

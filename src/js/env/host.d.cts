@@ -16,7 +16,7 @@ interface Host {
   charge(polls: number): void;
   /** Ends the last turn with this result. */
   halt(result: string): never;
-  /** Serves as `Error.prepareStackTrace`. It returns `sites`, and sets `thrown` and `sites` at least for a non-error. */
+  /** Serves as `Error.prepareStackTrace`. It returns `sites`, and stores those of the first throw of a non-error. */
   onError?(error: unknown, sites: NodeJS.CallSite[]): NodeJS.CallSite[];
   thrown: unknown;
   sites: NodeJS.CallSite[];
@@ -25,6 +25,8 @@ interface Host {
 
   /** Takes a turn, in the text format of turn.rs. */
   turn(input: string): string;
+  /** Ends the process because of an internal error of QuickJS, which JavaScript cannot catch. */
+  fail(error: unknown): never;
   resolveImport(base: string, specifier: string): string;
   loadImport(name: string): string;
   trackRejection(promise: Promise<unknown>, reason: unknown, isHandled: boolean): void;

@@ -2,27 +2,35 @@
 
 const MAX_ITEMS = 100;
 const DEFAULT_DEPTH = 2;
-const MAX_CACHED_LABELS = 500;
+const MAX_CACHED_TEXTS = 500;
+const MAX_CACHED_CHARS = 24;
 const CUSTOM = Symbol.for("nodejs.util.inspect.custom");
 
 const { getPrototypeOf, keys, prototype: objectPrototype } = Object;
 const { stringify } = JSON;
 /** The text before the value of each common key. Programs often log every message. @type {Record<string, string>} */
 const labels = Object.create(null);
-let labelCount = 0;
+/** @type {Record<string, string>} */
+const quoted = Object.create(null);
+let cachedTexts = 0;
+
+/** @param {string} text */
+const isWorthCaching = (text) => text.length <= MAX_CACHED_CHARS && cachedTexts++ < MAX_CACHED_TEXTS;
 
 /** @typedef {{ value: object, parent: Ancestors } | null} Ancestors */
 
 /** @param {string} text */
 function quote(text) {
   const json = stringify(text);
-  return "'" + (json.length === text.length + 2 ? text : json.slice(1, -1).replaceAll('\\"', '"')) + "'";
+  const result = "'" + (json.length === text.length + 2 ? text : json.slice(1, -1).replaceAll('\\"', '"')) + "'";
+  if (isWorthCaching(text)) quoted[text] = result;
+  return result;
 }
 
 /** @param {string} key */
 function createLabel(key) {
   const label = (/^[A-Za-z_]\w*$/.test(key) ? key : quote(key)) + ": ";
-  if (labelCount++ < MAX_CACHED_LABELS) labels[key] = label;
+  if (isWorthCaching(key)) labels[key] = label;
   return label;
 }
 
@@ -30,7 +38,7 @@ function createLabel(key) {
 function print(value, depth, parent) {
   switch (typeof value) {
     case "string":
-      return quote(value);
+      return quoted[value] ?? quote(value);
     case "number":
       return "" + value;
     case "object":

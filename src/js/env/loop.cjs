@@ -11,6 +11,8 @@ const rejections = new Map();
 
 host.trackRejection = (promise, reason, isHandled) => void (isHandled ? rejections.delete(promise) : rejections.set(promise, reason));
 
+host.fail = (error) => require("./failure.cjs").fail(error);
+
 /** @param {unknown} callback */
 function checkCallback(callback) {
   if (typeof callback !== "function") throw new TypeError(`The callback must be a function, not ${typeof callback}`);
@@ -50,4 +52,4 @@ function attempt(callback, argument) {
   }
 }
 
-module.exports = { clock, checkCallback, nextTick, runTask };
+module.exports = { clock, rejections, checkCallback, nextTick, runTask };

@@ -2,7 +2,7 @@
 
 const host = require("./host.cjs");
 const { BUILTINS, NODE_MODULES } = require("./builtins.cjs");
-const { nextTick } = require("./loop.cjs");
+const { nextTick, rejections } = require("./loop.cjs");
 const path = require("./path.cjs");
 const { process } = require("./process.cjs");
 const { locateError, origins, programFiles } = require("./stack.cjs");
@@ -128,9 +128,11 @@ function runCommonJs(name) {
 /** @param {string} name */
 function requireEsModule(name) {
   if (mayBeImporting) throw unsupported(`require() of the ES module ${name} after an import`, "Use import.");
-  runEsModule(name);
+  const evaluation = runEsModule(name);
   mayBeImporting = !cache.has(name);
-  if (mayBeImporting) throw new Error(`The ES module ${name} failed or uses top-level await. Load it with import.`);
+  const error = rejections.get(evaluation);
+  if (rejections.delete(evaluation)) throw error;
+  if (mayBeImporting) throw new Error(`The ES module ${name} uses top-level await. Load it with import.`);
 }
 
 /** @param {string} name @returns {Promise<unknown>} */

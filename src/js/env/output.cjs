@@ -26,9 +26,9 @@ function emit(tag, location, payload) {
   if (result.length > MAX_MB_PER_TURN << 20) stopAtLimit(`it produced more than ${MAX_MB_PER_TURN} MB of output at once.`);
 }
 
-/** Writes to standard output or standard error. @param {"O" | "E"} tag @param {string} text */
-function write(tag, text) {
-  lastLocation = locateOutput();
+/** Writes to standard output or standard error. @param {"O" | "E"} tag @param {string} text @param {Function} entry See `locateOutput`. */
+function write(tag, text, entry = write) {
+  lastLocation = locateOutput(entry);
   for (let start = 0; start < text.length; ) {
     const end = indexOf(text, "\n", start);
     if (end < 0) {

@@ -51,7 +51,7 @@ function deliver() {
   while (unread.length > 0 && !isPaused) {
     const wantsData = stdin.listenerCount("data") > 0;
     if (!wantsData && lineReaders.length === 0) return void stdin.emit("readable");
-    const line = /** @type {string} */ (unread.shift());
+    const line = /** @type {string} */ (unread.length === 1 ? unread.pop() : unread.shift());
     for (let index = 0; index < lineReaders.length; index++) lineReaders[index](line);
     if (wantsData) stdin.emit("data", toChunk(line + "\n"));
   }
@@ -65,17 +65,18 @@ function receiveLine(line) {
 
 /** @param {number} fd @param {"O" | "E"} tag */
 function outputStream(fd, tag) {
+  /** @param {unknown} chunk @param {unknown} [encoding] @param {unknown} [callback] */
+  function writeChunk(chunk, encoding, callback = encoding) {
+    if (typeof chunk === "string") write(tag, chunk, writeChunk);
+    else if (chunk instanceof Uint8Array) write(tag, require("./buffer.cjs").Buffer.from(chunk).toString(), writeChunk);
+    else throw new TypeError(`A stream accepts a string or a Buffer, not ${typeof chunk}`);
+    if (typeof callback === "function") nextTick(callback, null);
+    return true;
+  }
   return Object.assign(new EventEmitter(), {
     fd,
     writable: true,
-    /** @param {unknown} chunk @param {unknown} [encoding] @param {unknown} [callback] */
-    write(chunk, encoding, callback = encoding) {
-      if (typeof chunk === "string") write(tag, chunk);
-      else if (chunk instanceof Uint8Array) write(tag, require("./buffer.cjs").Buffer.from(chunk).toString());
-      else throw new TypeError(`A stream accepts a string or a Buffer, not ${typeof chunk}`);
-      if (typeof callback === "function") nextTick(callback, null);
-      return true;
-    },
+    write: writeChunk,
     cork() {},
     uncork() {},
     setEncoding() {},

@@ -5,11 +5,17 @@ const host = require("./host.cjs");
 /** @typedef {NodeJS.CallSite[]} Sites */
 
 const MAX_FRAMES = 12;
+/** Enough to locate most outputs. Capturing frames is the largest cost of one. */
+const USUAL_FRAMES = 4;
 /** The names of functions that only pass on a message or a log line. The line that calls one says more. */
 const HELPER =
   /^[_#]?(sync|async|retry|do)?_?(send|reply|respond|rpc|write|emit|output|print|log|debug|info|warn|error)_?(to|raw|json|line|msg|message|reply|response|request|rpc|error|sync|async)?$/i;
 
 const NativeError = Error;
+const { captureStackTrace } = Error;
+const setFrameLimit = /** @type {(frames: number) => void} */ (Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.set).bind(Error);
+/** An array, which the native `onError` can tell apart quickly. */
+const captured = Object.assign([], { stack: /** @type {Sites} */ ([]) });
 const nativeStack = /** @type {PropertyDescriptor} */ (Object.getOwnPropertyDescriptor(Error.prototype, "stack"));
 /** @type {(error: unknown) => Sites} */
 const sitesOf = Function.prototype.call.bind(/** @type {() => Sites} */ (nativeStack.get));
@@ -21,8 +27,11 @@ const helperNames = Object.create(null);
 const origins = new WeakMap();
 
 // An error stores its call sites, which become text only if its stack is read.
-Error.stackTraceLimit = MAX_FRAMES;
-Error.prepareStackTrace = host.onError ?? ((error, sites) => ((host.thrown = error), (host.sites = sites)));
+setFrameLimit(MAX_FRAMES);
+Error.prepareStackTrace = host.onError ?? onError;
+// A program must not get hold of the functions that called it.
+delete Object.getPrototypeOf(sitesOf(new Error())[0]).getFunction;
+watchThrows();
 Object.defineProperties(Error, {
   stackTraceLimit: { value: MAX_FRAMES, writable: true },
   prepareStackTrace: { value: undefined, writable: true },
@@ -37,6 +46,13 @@ Error.captureStackTrace = (target) => {
   const value = formatStack(target, sitesOf(new NativeError()));
   Object.defineProperty(target, "stack", { value, writable: true, configurable: true });
 };
+
+/** It has no branch, so that it takes as many steps as the native one. @param {unknown} error @param {Sites} sites */
+function onError(error, sites) {
+  host.sites = [sites, host.sites][+(error === host.thrown)];
+  host.thrown = error;
+  return sites;
+}
 
 /** @param {NodeJS.CallSite} site */
 const isInProgram = (site) => programFiles[/** @type {string} */ (site.getFileName())];
@@ -57,20 +73,39 @@ function locateError(error) {
   return Object.is(error, host.thrown) ? host.locate(host.sites) : "";
 }
 
-/** Returns the line that is producing output, outside the program's own helper functions if possible. */
-function locateOutput() {
-  const sites = sitesOf(new NativeError());
-  let found;
-  // The first two frames are this function and its caller.
-  for (let index = 2; index < sites.length; index++) {
+/** Returns the line that is producing output, outside the program's own helpers if possible. @param {Function} entry The function that it called. */
+function locateOutput(entry) {
+  const location = findCaller(entry, USUAL_FRAMES) || findCaller(entry, MAX_FRAMES);
+  watchThrows();
+  return location;
+}
+
+/** Returns an empty string if more frames may give a better answer. @param {Function} entry @param {number} frames */
+function findCaller(entry, frames) {
+  setFrameLimit(frames);
+  captureStackTrace(captured, entry);
+  setFrameLimit(MAX_FRAMES);
+  const sites = captured.stack;
+  let helper;
+  for (let index = 0; index < sites.length; index++) {
     const site = sites[index];
-    if (!programFiles[/** @type {string} */ (site.getFileName())]) continue;
-    found = site;
+    const file = /** @type {string} */ (site.getFileName());
+    if (!programFiles[file]) continue;
     // The executor of a promise counts as part of the function that creates the promise.
-    const name = site.getFunctionName() || (sites[index + 1]?.getFunctionName() === "Promise" && sites[index + 2]?.getFunctionName());
-    if (!name || !(helperNames[name] ??= HELPER.test(name))) break;
+    const name = site.getFunctionName() || (sites[index + 1]?.getFunctionName() === "Promise" && (sites[index + 2]?.getFunctionName() ?? "rpc"));
+    if (!name || !(helperNames[name] ??= HELPER.test(name))) return file + ":" + site.getLineNumber();
+    helper = site;
   }
-  return lineOf(found);
+  return sites.length === frames && frames < MAX_FRAMES ? "" : lineOf(helper);
+}
+
+/** After it has captured a stack, QuickJS reports no `throw` of a non-error to `onError` until something is caught. */
+function watchThrows() {
+  try {
+    throw captured;
+  } catch {
+    host.thrown = captured;
+  }
 }
 
 module.exports = { programFiles, origins, locateError, locateOutput };

@@ -6,7 +6,7 @@ pub(super) mod watchdog;
 
 use std::rc::Rc;
 
-use rquickjs::{Context, Runtime, Value};
+use rquickjs::{Context, Ctx, Runtime, Value};
 
 use super::{Abort, StopCause, TurnResult};
 use meter::{Meter, Stop};
@@ -36,11 +36,18 @@ impl Heap {
 
     pub fn turn(&mut self, input: &str, max_polls: u32) -> TurnResult {
         self.meter.start(max_polls);
-        let result = watchdog::watch(|| self.context.with(|ctx| host::call(&ctx, "turn", (input,))));
+        let result = watchdog::watch(|| self.context.with(|ctx| self.call_turn(&ctx, input)));
         match (self.meter.take_stop(), result) {
             (Some(Stop::Halted(result)), _) | (None, Ok(result)) => Ok((result, self.meter.polls())),
             (Some(Stop::Limit(cause)), _) => Err(Abort { cause, location: self.locate_stop().unwrap_or_default() }),
             (None, Err(_)) => Err(Abort::UNAVAILABLE),
+        }
+    }
+
+    fn call_turn(&self, ctx: &Ctx, input: &str) -> rquickjs::Result<String> {
+        match host::call(ctx, "turn", (input,)) {
+            Err(_) if !self.meter.is_stopped() => host::call(ctx, "fail", (ctx.catch(),)),
+            result => result,
         }
     }
 

@@ -82,8 +82,9 @@ export class Instance {
   /** @param {string} input */
   turn(input) {
     const result = this.#callForText("turn", input);
-    if (result === undefined) throw new TypeError("the environment failed");
-    return result;
+    if (result !== undefined) return result;
+    this.#callHost("fail", [this.#wasm.qjs_get_exception()]);
+    throw new TypeError("the environment failed");
   }
 
   /** Returns the keyword of the `StopCause` behind an exception from `turn`. @param {unknown} error */

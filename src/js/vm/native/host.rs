@@ -93,12 +93,13 @@ fn on_error<'js>(meter: &Meter, error: Value<'js>, sites: Value<'js>) -> Result<
     if !meter.is_stopped() {
         match exceeded_limit(&error, &sites) {
             Some(cause) => meter.stop(Stop::Limit(cause)),
-            None if error.is_error() => return Ok(sites),
+            // `locateOutput` captures its stack into an array.
+            None if error.is_error() || error.is_array() => return Ok(sites),
             None => {}
         }
     }
     let host = object(error.ctx())?;
-    if !meter.is_unwinding() {
+    if !meter.is_unwinding() && host.get::<_, Value>("thrown")? != error {
         host.set("thrown", error)?;
         host.set("sites", sites.clone())?;
     }
