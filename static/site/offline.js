@@ -60,6 +60,13 @@ async function keep(cache, path) {
   return cache.put(path, new Response(bytes, { headers }));
 }
 
+/** Caches a file of this version, and returns it. */
+async function keepOnDemand(path) {
+  const cache = await caches.open(cacheOf(VERSION));
+  await keep(cache, path);
+  return cache.match(path);
+}
+
 addEventListener("install", (event) => {
   const all = async () => {
     const cache = await caches.open(cacheOf(VERSION));
@@ -83,7 +90,7 @@ addEventListener("message", ({ data }) => data === "take over" && skipWaiting())
 
 addEventListener("message", (event) => {
   const path = event.data?.used;
-  if (ON_DEMAND.includes(path)) event.waitUntil(caches.open(cacheOf(VERSION)).then((cache) => keep(cache, path)));
+  if (ON_DEMAND.includes(path)) event.waitUntil(keepOnDemand(path));
 });
 
 /**
@@ -104,7 +111,7 @@ addEventListener("fetch", (event) => {
   const version = VERSIONED.test(path) ? new URL(url).searchParams.get("v") : null;
   const kept = caches.match(path, { cacheName: cacheOf(version ?? VERSION) });
   const other = async () => {
-    if (!version || version === VERSION) return fetch(event.request);
+    if (!version || version === VERSION) return ON_DEMAND.includes(path) ? keepOnDemand(path) : fetch(event.request);
     // A page that this version lacks came from the host, so the host's code matches it.
     const page = await clients.get(event.clientId);
     return page && !pathOf(page.url) ? fetch(event.request) : Response.error();

@@ -6,7 +6,7 @@ const host = require("./host.cjs");
 
 const MAX_FRAMES = 12;
 /** Enough to locate most outputs. Capturing frames is the largest cost of one. */
-const USUAL_FRAMES = 4;
+const USUAL_FRAMES = 6;
 /** The names of functions that only pass on a message or a log line. The line that calls one says more. */
 const HELPER =
   /^[_#]?(sync|async|retry|do)?_?(send|reply|respond|rpc|write|emit|output|print|log|debug|info|warn|error)_?(to|raw|json|line|msg|message|reply|response|request|rpc|error|sync|async)?$/i;
