@@ -3,7 +3,6 @@
 use std::process::Command;
 
 use faultline::scenario::{Document, Run};
-use faultline::sim::Time;
 use serde_json::{Map, Value, json};
 
 type Files<'a> = &'a [(&'a str, &'a str)];
@@ -43,7 +42,7 @@ fn logs(scenario: &Value) -> Vec<String> {
 fn assert_stops(files: Files, kind: &str, text: &str) {
     let document = Document::from_json(&cluster(25, files).to_string()).unwrap();
     let mut run = Run::new(document.into(), 1).unwrap();
-    while run.violations().is_empty() && run.step(Time(5_000_000), &mut Vec::new()) {}
+    while run.violations().is_empty() && run.step(&mut Vec::new()) {}
     let violation = run.violations().first().unwrap_or_else(|| panic!("{files:?} does not stop"));
     assert!(violation.kind.name() == kind && violation.told.contains(text), "{files:?}: {violation:?}");
 }
@@ -57,7 +56,8 @@ fn the_environment_behaves_like_node() {
 fn module_formats_can_be_mixed() {
     let es_main = "import lib, { a } from './lib'; import data from './data.json' with { type: 'json' };
         console.error(a, lib.a, data.b, (await import('./c.js')).c);";
-    let common_main = "const { a } = require('./lib/'); console.error(a, sloppy, require('./data').b, require('./c').c);";
+    let common_main =
+        "const { a } = require('./lib/'); console.error(a, sloppy, require('./data').b, require('./c').c);";
     for main in [es_main, common_main] {
         let library = ("lib/index.js", "\u{feff}#!/usr/bin/env node\r\nsloppy = 1;\r\nexports.a = sloppy; // end");
         let files = [("main.js", main), library, ("data.json", r#"{"b":2}"#), ("c.js", "export const c = 3;")];
@@ -119,7 +119,7 @@ fn only_durable_writes_survive_a_crash() {
         node.disk.set('kept', [1]).then(() => node.disk.set('deleted', 2)).then(() => node.disk.delete('deleted'));
         setTimeout(() => node.disk.set('late', 3), 999);";
     let mut scenario = cluster(1, &[("main.js", &main)]);
-    scenario["cues"] = json!([{ "at": "1s", "act": { "kill": "n0" } }, { "at": "2s", "act": { "restart": "n0" } }]);
+    scenario["events"] = json!([{ "at": "1s", "then": [{ "kill": { "node": "n0" } }] }, { "at": "2s", "then": [{ "restart": { "node": "n0" } }] }]);
     assert_eq!(logs(&scenario), ["[] undefined", "[ 'kept' ] [ 1 ]"]);
 }
 
@@ -138,7 +138,11 @@ fn errors_have_their_kind_and_line() {
         ("try { process.exit(1); } catch {}", "exit"),
         ("send();\nfunction send() { console.log('text'); }", "log-on-stdout"),
     ] {
-        assert_stops(&[("main.js", "require('./lib/a')"), ("lib/a.js", &format!("{LIBRARY}\n{line}"))], kind, "lib/a.js:2");
+        assert_stops(
+            &[("main.js", "require('./lib/a')"), ("lib/a.js", &format!("{LIBRARY}\n{line}"))],
+            kind,
+            "lib/a.js:2",
+        );
     }
 }
 
@@ -174,6 +178,7 @@ fn sustained_computation_is_limited_per_second() {
 
 #[test]
 fn a_limit_discards_the_outputs_of_its_turn_but_an_exception_keeps_them() {
-    let is_logged = |end: &str| trace(&cluster(1, &[("main.js", &format!("console.error(1); {end}"))])).contains("n0 logs");
+    let is_logged =
+        |end: &str| trace(&cluster(1, &[("main.js", &format!("console.error(1); {end}"))])).contains("n0 logs");
     assert!(is_logged("null.field") && !is_logged("(function f() { f(); })()"));
 }
