@@ -11,7 +11,7 @@ import { DIST, serve, setUp, started, STRICT_CSP, visit } from "./harness.mjs";
 
 const stage = await setUp({ csp: STRICT_CSP });
 const fixture = (name) => readFileSync(new URL(`../code/runtime/${name}`, import.meta.url), "utf8");
-const BINARY = process.env.FAULTLINE ?? new URL("../../target/debug/faultline", import.meta.url).pathname;
+const BINARY = process.env.FAULTLINE ?? `${process.env.CARGO_TARGET_DIR ?? "target"}/debug/faultline`;
 
 /** Sends everything that could differ between the two engines, so that it enters the digest. */
 const CHATTER = `import node from "faultline/node";
