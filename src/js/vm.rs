@@ -23,7 +23,7 @@ const STEPS_PER_POLL: u32 = 10_000;
 /// The polls that a node earns per simulated second, and the most that it can save up.
 const POLLS_PER_SECOND: u32 = 2_000;
 const MICROS_PER_POLL: u64 = 1_000_000 / POLLS_PER_SECOND as u64;
-/// The polls for one turn of every node. Nodes share them, because they all start at once, which blocks the page.
+/// The polls for one turn of every node. Nodes share them, because an endless loop is usually in all of them.
 const CLUSTER_POLLS_PER_TURN: u32 = 5_000;
 const CLUSTER_MEMORY_MB: u32 = 640;
 /// A node of a smaller cluster gets the same shares as in a cluster of this size.

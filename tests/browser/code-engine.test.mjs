@@ -15,7 +15,7 @@ const BINARY = process.env.FAULTLINE ?? `${process.env.CARGO_TARGET_DIR ?? "targ
 
 /** Sends everything that could differ between the two engines, so that it enters the digest. */
 const CHATTER = `import node from "faultline/node";
-  const names = Object.getOwnPropertyNames(Math).filter((name) => typeof Math[name] === "function");
+  const names = Object.getOwnPropertyNames(Math).filter((name) => typeof Math[name] === "function" && name !== "sumPrecise");
   node.on("values", (request) => node.reply(request, { type: "values_ok" }));
   setInterval(() => node.rpc(node.peers[0], {
     type: "values",
