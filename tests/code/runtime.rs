@@ -25,7 +25,7 @@ fn trace(scenario: &Value) -> String {
     let file = tempfile::NamedTempFile::with_suffix(".json").unwrap();
     std::fs::write(&file, scenario.to_string()).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
-    let output = command.arg("trace").arg(file.path()).env("TZ", "JST-9").output().unwrap();
+    let output = command.args(["trace", "--all"]).arg(file.path()).env("TZ", "JST-9").output().unwrap();
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 
