@@ -83,6 +83,7 @@ impl Collector<'_> {
             _ if !self.violation.evidence.contains(&record.id) => {}
             // The violation's own text has the error.
             RecordKind::Fact(Event::Program(ProgramEvent::Stopped(_))) => self.is_program_error = true,
+            RecordKind::Booted => {}
             // An operation is shown as its request, and its reply or timeout.
             RecordKind::Fact(Event::Workload(WorkloadEvent::Invoked(_))) => {}
             RecordKind::Fact(Event::Workload(WorkloadEvent::Completed(completion))) => {
