@@ -199,7 +199,8 @@ fn a_verdict_needs_final_reads_from_a_recovered_cluster() {
     run.run_until(Time(2_900_000), &mut ());
     run.conclude();
     assert!(verdict(&run).is_pending());
-    for event in [PARTITION, KILL, &KILL.replace("n1", "clients"), &KILL.replace("n1", "seq-kv")] {
+    let delay = r#"{ at = "1s", then = [{ link = { between = ["n0", "n1"], delay.constant = "1min" } }] },"#;
+    for event in [PARTITION, KILL, delay, &KILL.replace("n1", "clients"), &KILL.replace("n1", "seq-kv")] {
         Setup { events: &[event], ..BROADCAST }.expect(&[("", "inconclusive")]);
     }
     Setup { check: "counter-total", ..BROADCAST }.expect(&[("", "inconclusive")]);

@@ -56,6 +56,11 @@ fn is_final_success(completion: &Completion) -> bool {
     completion.operation.is_final && completion.phase() == OpPhase::Ok
 }
 
+fn require_recovery(env: &Env) -> Checked {
+    let reason = "a fault left the nodes no time to recover before the final reads";
+    if env.has_recovered() { Ok(()) } else { Err(Finding::Inconclusive(reason)) }
+}
+
 impl History {
     fn observe(&mut self, event: &WorkloadEvent, record: &Record, rule: &mut dyn Rule, env: &Env) -> Checked {
         match event {
@@ -77,7 +82,8 @@ impl History {
                 } else if !self.final_reads.get(&call.node).is_some_and(|(read, _)| is_final_success(read)) {
                     self.final_reads.insert(call.node, (completion.clone(), call));
                 }
-                rule.on_completed(completion, call, env)
+                rule.on_completed(completion, call, env)?;
+                if operation.is_final && self.needs == Needs::FinalReads { require_recovery(env) } else { Ok(()) }
             }
             WorkloadEvent::Recovering | WorkloadEvent::FinalReads => Ok(()),
             WorkloadEvent::Finished => {
@@ -91,9 +97,7 @@ impl History {
     }
 
     fn require_final_reads(&self, env: &Env) -> Checked {
-        if !env.has_recovered() {
-            return Err(Finding::Inconclusive("a fault left the nodes no time to recover before the final reads"));
-        }
+        require_recovery(env)?;
         let nodes =
             env.world.nodes().filter(|(_, node)| is_under_test(node.kind) && node.link(env.clients_id).is_some());
         for (id, _) in nodes {

@@ -86,9 +86,10 @@ impl Env<'_> {
         tr!("At {} s, {request} on {} got {}.", format_time(*at), self.world.name(*node), completion.result())
     }
 
-    /// Returns whether the nodes have had at least half of the recovery period without a fault.
+    /// Returns whether the nodes have had at least half of the recovery period without a fault or an overdue message.
     pub fn has_recovered(&self) -> bool {
-        self.faults.is_healthy_since(Time::ZERO + self.config.time_limit + self.config.recovery.scaled(500))
+        let midpoint = Time::ZERO + self.config.time_limit + self.config.recovery.scaled(500);
+        self.faults.is_healthy_since(midpoint) && self.world.flights().all(|flight| flight.sent >= midpoint)
     }
 
     /// Returns whether a client and its node were able to communicate throughout an operation.
