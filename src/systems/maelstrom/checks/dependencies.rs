@@ -29,6 +29,8 @@ enum Dependency {
     Read,
     /// The first read a version that is older than the second one's write.
     Missed,
+    /// As `Missed`, and both write some key. Under snapshot isolation the second must then have seen the first.
+    MissedConflicting,
     RealTime,
 }
 
@@ -60,7 +62,13 @@ impl Graph {
                 }
                 if model.has_repeatable_reads() {
                     for writer in versions.later_writers(read, source.filter(|_| is_strict)) {
-                        graph.add(index, writer, Dependency::Missed);
+                        let conflicts = model == ConsistencyModel::SnapshotIsolation
+                            && transaction.ops().iter().any(|op| op.is_write && history.get(writer).writes(op.key));
+                        graph.add(
+                            index,
+                            writer,
+                            if conflicts { Dependency::MissedConflicting } else { Dependency::Missed },
+                        );
                     }
                 }
             }
@@ -191,7 +199,9 @@ pub(super) fn check_cycles(history: &Transactions, env: &Env) -> Checked {
             let (transaction, next) = (history.get(*index).describe(env), number % cycle.len() + 1);
             sentences.push(match dependency {
                 Dependency::Read => tr!("T{number}, {transaction}, wrote a value that T{next} read."),
-                Dependency::Missed => tr!("T{number}, {transaction}, did not see a write of T{next}."),
+                Dependency::Missed | Dependency::MissedConflicting => {
+                    tr!("T{number}, {transaction}, did not see a write of T{next}.")
+                }
                 Dependency::RealTime => tr!("T{number}, {transaction}, completed before T{next} began."),
             });
         }
