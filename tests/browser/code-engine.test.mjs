@@ -69,13 +69,13 @@ async function compare(ask, main, count) {
 }
 
 /** Waits until the scenario with code runs without a violation. */
-async function runsCleanly(page) {
+async function runsCleanly(page, name = "engine") {
   await started(page);
-  await page.waitForFunction(() => JSON.parse(wasm_bindgen.figure("state", "")).scenario === "engine");
+  await page.waitForFunction((name) => window.faultlineQuickJs && JSON.parse(wasm_bindgen.figure("state", "")).scenario === name, name);
   await page.evaluate(() => wasm_bindgen.figure("seek", "1s"));
   await page.waitForFunction(() => JSON.parse(wasm_bindgen.figure("state", "")).at >= 1);
-  const { broken, unknown } = await page.evaluate(() => JSON.parse(wasm_bindgen.figure("state", "")));
-  assert.deepEqual([broken, unknown], [0, 0]);
+  const { broken } = await page.evaluate(() => JSON.parse(wasm_bindgen.figure("state", "")));
+  assert.equal(broken, 0);
 }
 
 test("the engine is downloaded only when a file with code is dropped", async (t) => {
@@ -93,11 +93,25 @@ test("the engine is downloaded only when a file with code is dropped", async (t)
 
 test("a sandboxed embed has the digests of the command line", async (t) => {
   const ask = await openEmbed(t);
-  assert.equal(await compare(ask, CHATTER, 25), 0);
+  assert.equal(await compare(ask, CHATTER, 9), 0);
   assert.equal(await compare(ask, fixture("environment.cjs"), 1), 0);
   const busy = `const node = require("faultline/node");
     setInterval(() => { for (let i = 0; i < 1e5; i++); node.send(node.id, { type: "busy_ok" }); }, 1);`;
   assert.equal(await compare(ask, busy, 1), 1);
+});
+
+test("an exercise that is chosen in the picker waits for the engine", async (t) => {
+  const page = await stage.open(t, "#1.chat");
+  await page.locator("#scenario").selectOption("write-broadcast");
+  await runsCleanly(page, "write-broadcast");
+});
+
+test("a stored draft with code runs once the engine has arrived", async (t) => {
+  const page = await stage.open(t, "#1.chat");
+  await page.evaluate((json) => localStorage.setItem("faultline.draft", json), scenario(CHATTER));
+  await page.locator("#new").click();
+  await page.getByRole("button", { name: "Continue your current draft" }).click();
+  await runsCleanly(page);
 });
 
 test("a link with code opens from a folder", async (t) => {

@@ -5,7 +5,7 @@ const { promises, timers } = require("./timers.cjs");
 const { unsupported, withUnsupported } = require("./unsupported.cjs");
 
 /** The other modules of Node.js, which must not be mistaken for npm packages. */
-const NODE_MODULES = /^(async_hooks|child_process|cluster|dgram|dns|http[s2]?|net|querystring|repl|stream|tls|tty|v8|vm|worker_threads|zlib)(\/|$)/;
+const NODE_MODULES = /^(async_hooks|child_process|cluster|dgram|dns|http[s2]?|net|querystring|repl|stream|tls|v8|vm|worker_threads|zlib)(\/|$)/;
 const FILE_ADVICE = "Read input with readline, log with console.error, and store data with node.disk of faultline/node.";
 const FILE_FUNCTIONS = "access appendFile close mkdir open read readFile readdir rename rm stat unlink writeFile";
 
@@ -52,6 +52,7 @@ const BUILTINS = {
   "readline/promises": () => require("./readline.cjs").promises,
   timers: () => ({ ...timers, promises }),
   "timers/promises": () => promises,
+  tty: () => ({ isatty: () => false }),
   url: () => withUnsupported("url", "URL parse", { fileURLToPath, pathToFileURL: (/** @type {string} */ path) => ({ href: `file://${path}` }) }),
   util: () => require("./util.cjs"),
 };

@@ -42,6 +42,7 @@ function events() {
 }
 
 function values() {
+  assert.equal(require("tty").isatty(99), false);
   assert.equal(util.format("%s %d%% %j", "a", "2", [1], { "b-c": undefined, d: [1n, "x"] }), "a 2% [1] { 'b-c': undefined, d: [ 1n, 'x' ] }");
   assert.equal(util.inspect([new Map([[1, new Set([2])]]), [[[3]]]]), "[ Map(1) { 1 => Set(1) { 2 } }, [ [ [Array] ] ] ]");
   const original = { map: new Map([[{}, new Set([1])]]), date: new Date(5), bytes: new Uint8Array([1]) };
