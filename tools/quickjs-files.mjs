@@ -25,9 +25,17 @@ export function addQuickJsFiles(bundle, release) {
   const environment = Object.fromEntries(files.sort().map((file) => [file, readFileSync(join(ENVIRONMENT, file), "utf8")]));
   const contents = `import { loadEngine } from "./engine.js";
     globalThis.faultlineQuickJs = (math) => loadEngine("${wasm}", ${JSON.stringify(environment)}, math);`;
-  buildSync({ stdin: { contents, resolveDir: "static/modules/quickjs" }, bundle: true, minify: release, outfile: join(bundle, "quickjs.js") });
+  buildSync({
+    stdin: { contents, resolveDir: "static/modules/quickjs" },
+    bundle: true,
+    minify: release,
+    outfile: join(bundle, "quickjs.js"),
+  });
 
   const { name, version } = JSON.parse(readFileSync(`${PACKAGE}/package.json`, "utf8"));
   const license = readFileSync(`${PACKAGE}/LICENSE`, "utf8").replace(/^Copyright.*/m, `${QUICKJS_COPYRIGHT}\n$&`);
-  writeFileSync(join(bundle, "quickjs.js.LICENSE.txt"), `quickjs.js contains QuickJS-NG from ${name} ${version}, with added limits.\n\n${license}`);
+  writeFileSync(
+    join(bundle, "quickjs.js.LICENSE.txt"),
+    `quickjs.js contains QuickJS-NG from ${name} ${version}, with added limits.\n\n${license}`,
+  );
 }

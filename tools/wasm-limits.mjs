@@ -5,7 +5,16 @@
 //   - `sparePages` drops as the memory grows.
 
 const SECTION = { global: 6, export: 7, code: 10 };
-const OP = { unreachable: 0x00, loop: 0x03, if: 0x04, end: 0x0b, brTable: 0x0e, globalGet: 0x23, globalSet: 0x24, memoryGrow: 0x40 };
+const OP = {
+  unreachable: 0x00,
+  loop: 0x03,
+  if: 0x04,
+  end: 0x0b,
+  brTable: 0x0e,
+  globalGet: 0x23,
+  globalSet: 0x24,
+  memoryGrow: 0x40,
+};
 const I32 = { type: 0x7f, const: 0x41, lessThan: 0x48, subtract: 0x6b, shiftRight: 0x76 };
 const [F32_CONST, F64_CONST, EXTENDED] = [0x43, 0x44, 0xfc];
 const [LAST_TRUNCATION, MEMORY_COPY, MEMORY_FILL] = [7, 10, 11];
@@ -75,7 +84,20 @@ const set = (global) => [OP.globalSet, ...leb(global)];
 
 /** Returns code that subtracts from a global, and traps if that makes it negative. @param {number} global @param {number[]} amount */
 const spend = (global, amount) =>
-  [get(global), amount, I32.subtract, set(global), get(global), I32.const, 0, I32.lessThan, OP.if, NO_RESULT, OP.unreachable, OP.end].flat();
+  [
+    get(global),
+    amount,
+    I32.subtract,
+    set(global),
+    get(global),
+    I32.const,
+    0,
+    I32.lessThan,
+    OP.if,
+    NO_RESULT,
+    OP.unreachable,
+    OP.end,
+  ].flat();
 
 /** Steps over an instruction, and returns whether it copies or fills memory. @param {Reader} reader */
 function skipInstruction(reader) {
@@ -101,7 +123,12 @@ function limitFunction(body, [fuel, sparePages, operand]) {
   while (!reader.isDone) {
     const start = reader.offset;
     const isBulk = skipInstruction(reader);
-    if (isBulk) code.push(...set(operand), ...spend(fuel, [...get(operand), I32.const, LOG2_BYTES_PER_FUEL, I32.shiftRight]), ...get(operand));
+    if (isBulk)
+      code.push(
+        ...set(operand),
+        ...spend(fuel, [...get(operand), I32.const, LOG2_BYTES_PER_FUEL, I32.shiftRight]),
+        ...get(operand),
+      );
     if (body[start] === OP.memoryGrow) code.push(...set(operand), ...spend(sparePages, get(operand)), ...get(operand));
     for (let index = start; index < reader.offset; index++) code.push(body[index]);
     if (body[start] === OP.loop) code.push(...spend(fuel, [I32.const, 1]));
@@ -126,9 +153,14 @@ export function addLimits(wasm) {
       globals = [count, count + 1, count + 2];
       content = append(globals.map(() => [I32.type, MUTABLE, I32.const, 0, OP.end]));
     } else if (id === SECTION.export) {
-      content = append(["fuel", "sparePages"].map((name, index) => [...sized(Buffer.from(name)), GLOBAL_EXPORT, ...leb(globals[index])]));
+      content = append(
+        ["fuel", "sparePages"].map((name, index) => [...sized(Buffer.from(name)), GLOBAL_EXPORT, ...leb(globals[index])]),
+      );
     } else if (id === SECTION.code) {
-      content = concat([leb(count), ...Array.from({ length: count }, () => limitFunction(section.take(section.integer()), globals))]);
+      content = concat([
+        leb(count),
+        ...Array.from({ length: count }, () => limitFunction(section.take(section.integer()), globals)),
+      ]);
     }
     output.push(concat([[id], sized(content)]));
   }

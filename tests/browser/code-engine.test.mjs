@@ -50,7 +50,10 @@ async function openEmbed(t) {
   await started(page.frameLocator("iframe"));
   const send = (request) =>
     new Promise((resolve, reject) => {
-      addEventListener("message", ({ data }) => data.id === request.id && (data.error ? reject(data.error) : resolve(data.detail)));
+      addEventListener(
+        "message",
+        ({ data }) => data.id === request.id && (data.error ? reject(data.error) : resolve(data.detail)),
+      );
       frames[0].postMessage(request, "*");
     });
   let id = 0;
@@ -71,7 +74,10 @@ async function compare(ask, main, count) {
 /** Waits until the scenario with code runs without a violation. */
 async function runsCleanly(page, name = "engine") {
   await started(page);
-  await page.waitForFunction((name) => window.faultlineQuickJs && JSON.parse(wasm_bindgen.figure("state", "")).scenario === name, name);
+  await page.waitForFunction(
+    (name) => window.faultlineQuickJs && JSON.parse(wasm_bindgen.figure("state", "")).scenario === name,
+    name,
+  );
   await page.evaluate(() => wasm_bindgen.figure("seek", "1s"));
   await page.waitForFunction(() => JSON.parse(wasm_bindgen.figure("state", "")).at >= 1);
   const { broken } = await page.evaluate(() => JSON.parse(wasm_bindgen.figure("state", "")));
@@ -144,14 +150,20 @@ test("the page keeps drawing while 25 nodes loop, and then runs another program"
 });
 
 test("runaway programs stop, and leave more heaps than there can be instances intact", async (t) => {
-  const slowSteps = ["for (const big = 7n ** 150000n; ; ) big * big;", "for (const bytes = new Uint8Array(1e7); ; ) bytes.fill(1);"];
+  const slowSteps = [
+    "for (const big = 7n ** 150000n; ; ) big * big;",
+    "for (const bytes = new Uint8Array(1e7); ; ) bytes.fill(1);",
+  ];
   const runaways = [...JSON.parse(fixture("runaways.json")), ...slowSteps.map((main) => ["cpu-limit", "", main])];
   const page = await stage.open(t, "?embed=1&autoplay=0#1.chat");
   const { causes, counters } = await page.evaluate(async (programs) => {
     const [engine, maxPolls] = [await window.faultlineLoadQuickJs(() => NaN, false), 100];
     const start = (main) => {
       const heap = engine.create(JSON.stringify(["main.js", ["main.js", main]]), 16 << 20);
-      return { heap, result: engine.turn(heap, '0 0 1 S{"seed":[0,1],"disk":{}}', main.includes("console") ? 10 * maxPolls : maxPolls) };
+      return {
+        heap,
+        result: engine.turn(heap, '0 0 1 S{"seed":[0,1],"disk":{}}', main.includes("console") ? 10 * maxPolls : maxPolls),
+      };
     };
     const heaps = Array.from({ length: 150 }, (_, index) => start(`setTimeout(() => console.error(${index}))`).heap);
     return {
@@ -159,7 +171,10 @@ test("runaway programs stop, and leave more heaps than there can be instances in
       counters: heaps.map((heap) => Number(engine.turn(heap, "1000 1000 0 T", maxPolls).split("\t")[1])),
     };
   }, runaways);
-  assert.deepEqual(causes, runaways.map(([cause]) => cause));
+  assert.deepEqual(
+    causes,
+    runaways.map(([cause]) => cause),
+  );
   assert.deepEqual(counters, [...counters.keys()]);
 });
 

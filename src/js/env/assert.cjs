@@ -28,9 +28,12 @@ function ok(value, message) {
 
 /** Returns an assertion and its opposite. @param {string} verb @param {(actual: any, expected: any) => boolean} test */
 const comparisons = (verb, test) =>
-  [true, false].map((outcome) => (/** @type {unknown} */ actual, /** @type {unknown} */ expected, /** @type {Message=} */ message) => {
-    if (test(actual, expected) !== outcome) fail(message ?? `Expected ${inspect(actual)} ${outcome ? "to" : "not to"} ${verb} ${inspect(expected)}`);
-  });
+  [true, false].map(
+    (outcome) => (/** @type {unknown} */ actual, /** @type {unknown} */ expected, /** @type {Message=} */ message) => {
+      if (test(actual, expected) !== outcome)
+        fail(message ?? `Expected ${inspect(actual)} ${outcome ? "to" : "not to"} ${verb} ${inspect(expected)}`);
+    },
+  );
 
 const [equal, notEqual] = comparisons("equal", isLooselyEqual);
 const [strictEqual, notStrictEqual] = comparisons("be", Object.is);
@@ -41,7 +44,18 @@ const [match, doesNotMatch] = comparisons("match", (text, pattern) => pattern.te
 /** @param {any} error */
 const ifError = (error) => ok(error === undefined || error === null, error);
 
-const common = { AssertionError, fail, ok, ifError, match, doesNotMatch, strictEqual, notStrictEqual, deepStrictEqual, notDeepStrictEqual };
+const common = {
+  AssertionError,
+  fail,
+  ok,
+  ifError,
+  match,
+  doesNotMatch,
+  strictEqual,
+  notStrictEqual,
+  deepStrictEqual,
+  notDeepStrictEqual,
+};
 withUnsupported("assert", "throws doesNotThrow rejects doesNotReject", common);
 const strict = Object.assign(ok.bind(null), common, {
   equal: strictEqual,

@@ -5,7 +5,8 @@ const { promises, timers } = require("./timers.cjs");
 const { unsupported, withUnsupported } = require("./unsupported.cjs");
 
 /** The other modules of Node.js, which must not be mistaken for npm packages. */
-const NODE_MODULES = /^(async_hooks|child_process|cluster|dgram|dns|http[s2]?|net|querystring|repl|stream|tls|v8|vm|worker_threads|zlib)(\/|$)/;
+const NODE_MODULES =
+  /^(async_hooks|child_process|cluster|dgram|dns|http[s2]?|net|querystring|repl|stream|tls|v8|vm|worker_threads|zlib)(\/|$)/;
 const FILE_ADVICE = "Read input with readline, log with console.error, and store data with node.disk of faultline/node.";
 const FILE_FUNCTIONS = "access appendFile close mkdir open read readFile readdir rename rm stat unlink writeFile";
 
@@ -44,7 +45,8 @@ const BUILTINS = {
   fs: createFs,
   "fs/promises": () => createFs().promises,
   module: () => ({ createRequire: (/** @type {string} */ url) => require("./modules.cjs").createRequire(fileURLToPath(url)) }),
-  os: () => withUnsupported("os", "cpus freemem homedir networkInterfaces tmpdir totalmem", { EOL: "\n", hostname: () => "localhost" }),
+  os: () =>
+    withUnsupported("os", "cpus freemem homedir networkInterfaces tmpdir totalmem", { EOL: "\n", hostname: () => "localhost" }),
   path: () => withUnsupported("path", "format parse relative", { ...require("./path.cjs") }),
   perf_hooks: () => ({ performance }),
   process: () => process,
@@ -53,7 +55,11 @@ const BUILTINS = {
   timers: () => ({ ...timers, promises }),
   "timers/promises": () => promises,
   tty: () => ({ isatty: () => false }),
-  url: () => withUnsupported("url", "URL parse", { fileURLToPath, pathToFileURL: (/** @type {string} */ path) => ({ href: `file://${path}` }) }),
+  url: () =>
+    withUnsupported("url", "URL parse", {
+      fileURLToPath,
+      pathToFileURL: (/** @type {string} */ path) => ({ href: `file://${path}` }),
+    }),
   util: () => require("./util.cjs"),
 };
 

@@ -26,11 +26,20 @@ const randomBytes = (size, callback) => deliver(getRandomValues(require("./buffe
 /** @param {any[]} args An optional minimum, the exclusive maximum and an optional callback. */
 function randomInt(...args) {
   const [min, max, callback] = typeof args[1] === "number" ? args : [0, ...args];
-  if (!Number.isSafeInteger(min) || !Number.isSafeInteger(max) || min >= max) throw new RangeError("randomInt needs integers with min < max");
+  if (!Number.isSafeInteger(min) || !Number.isSafeInteger(max) || min >= max)
+    throw new RangeError("randomInt needs integers with min < max");
   return deliver(min + Math.floor(random() * (max - min)), callback);
 }
 
-const webcrypto = { getRandomValues, randomUUID, subtle: withUnsupported("crypto.subtle", "digest encrypt generateKey importKey sign", {}) };
+const webcrypto = {
+  getRandomValues,
+  randomUUID,
+  subtle: withUnsupported("crypto.subtle", "digest encrypt generateKey importKey sign", {}),
+};
 const crypto = { ...webcrypto, webcrypto, randomBytes, randomInt, randomFillSync: getRandomValues };
 
-module.exports = withUnsupported("crypto", "createCipheriv createHash createHmac createSign generateKeyPairSync hash sign verify", crypto);
+module.exports = withUnsupported(
+  "crypto",
+  "createCipheriv createHash createHmac createSign generateKeyPairSync hash sign verify",
+  crypto,
+);

@@ -12,7 +12,8 @@ const FORMATS = {
   toTimeString: (date) => `${date.toUTCString().slice(-12)}+0000 (Coordinated Universal Time)`,
   toString: (/** @type {Date} */ date) => `${date.toDateString()} ${date.toTimeString()}`,
   toLocaleDateString: (date) => `${date.getMonth() + 1}/${date.getDate()}/${date.getFullYear()}`,
-  toLocaleTimeString: (date) => `${date.getHours() % 12 || 12}${date.toUTCString().slice(-10, -4)} ${date.getHours() < 12 ? "AM" : "PM"}`,
+  toLocaleTimeString: (date) =>
+    `${date.getHours() % 12 || 12}${date.toUTCString().slice(-10, -4)} ${date.getHours() < 12 ? "AM" : "PM"}`,
   toLocaleString: (/** @type {Date} */ date) => `${date.toLocaleDateString()}, ${date.toLocaleTimeString()}`,
 };
 

@@ -9,7 +9,8 @@ function isDeepEqual(a, b, isStrict, ancestors = []) {
   if (!a || !b || typeof a !== "object" || typeof b !== "object") return isStrict ? Object.is(a, b) : isLooselyEqual(a, b);
   if (a === b || ancestors.some((pair) => pair[0] === a && pair[1] === b)) return true;
   const tag = Object.prototype.toString.call(a);
-  if (tag !== Object.prototype.toString.call(b) || (isStrict && Object.getPrototypeOf(a) !== Object.getPrototypeOf(b))) return false;
+  if (tag !== Object.prototype.toString.call(b) || (isStrict && Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)))
+    return false;
   const path = [...ancestors, [a, b]];
   /** @param {unknown} x @param {unknown} y */
   const isEqual = (x, y) => isDeepEqual(x, y, isStrict, path);

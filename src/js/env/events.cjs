@@ -127,7 +127,8 @@ function iterate(emitter, name, select = (args) => args[0]) {
   };
   emitter.on(name, listener).on("close", close);
   return {
-    next: () => new Promise((resolve) => (results.length > 0 || isClosed ? resolve(results.shift() ?? end) : readers.push(resolve))),
+    next: () =>
+      new Promise((resolve) => (results.length > 0 || isClosed ? resolve(results.shift() ?? end) : readers.push(resolve))),
     return: close,
     [Symbol.asyncIterator]() {
       return this;

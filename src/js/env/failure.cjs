@@ -35,7 +35,8 @@ function classify(error, prefix) {
     if (!(error instanceof Error)) return ["uncaught-exception", (prefix || "it threw ") + inspect(error)];
     const unsupported = explainUnsupported(error);
     if (unsupported) return ["unsupported-api", unsupported];
-    if (compileErrors.has(error) && error.message.endsWith(": ''")) return ["syntax-error", "SyntaxError: the file ends too early. Look for a missing bracket."];
+    if (compileErrors.has(error) && error.message.endsWith(": ''"))
+      return ["syntax-error", "SyntaxError: the file ends too early. Look for a missing bracket."];
     return compileErrors.has(error) ? ["syntax-error", `${error}`] : ["uncaught-exception", `${prefix}${error}`];
   } catch {
     return ["uncaught-exception", "it threw a value that cannot be printed."];

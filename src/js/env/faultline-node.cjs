@@ -57,7 +57,8 @@ const node = {
 
   /** @param {Message} request @param {Body} body */
   reply(request, body) {
-    if (!request?.body) throw new TypeError("node.reply needs the whole request, with its src and body, and then the reply's body");
+    if (!request?.body)
+      throw new TypeError("node.reply needs the whole request, with its src and body, and then the reply's body");
     unanswered.delete(request);
     node.send(request.src, { ...body, in_reply_to: request.body.msg_id });
   },
@@ -77,7 +78,8 @@ const node = {
         simulator?.origins.set(error, location);
         reject(error);
       };
-      const expire = () => settle({ type: "error", code: TIMEOUT, text: `${dest} did not reply to ${body.type} in ${timeoutMs} ms` });
+      const expire = () =>
+        settle({ type: "error", code: TIMEOUT, text: `${dest} did not reply to ${body.type} in ${timeoutMs} ms` });
       const timer = timeoutMs === Infinity ? undefined : setTimeout(expire, timeoutMs);
       pending.set(id, settle);
     });

@@ -5,7 +5,8 @@ const { process } = require("./process.cjs");
 const { random } = require("./random.cjs");
 const { timers } = require("./timers.cjs");
 
-const INEXACT_MATH = "acos acosh asin asinh atan atan2 atanh cbrt cos cosh exp expm1 hypot log log10 log1p log2 pow sin sinh tan tanh";
+const INEXACT_MATH =
+  "acos acosh asin asinh atan atan2 atanh cbrt cos cosh exp expm1 hypot log log10 log1p log2 pow sin sinh tan tanh";
 
 /** Defines a property whose module is compiled on first use. @param {object} owner @param {string} name @param {() => unknown} load */
 function defineLazily(owner, name, load) {
@@ -17,7 +18,8 @@ function defineLazily(owner, name, load) {
   Object.defineProperty(owner, name, { get: () => set(load()), set, configurable: true });
 }
 
-for (const name of ["WeakRef", "FinalizationRegistry", "SharedArrayBuffer", "Atomics", "performance"]) Reflect.deleteProperty(globalThis, name);
+for (const name of ["WeakRef", "FinalizationRegistry", "SharedArrayBuffer", "Atomics", "performance"])
+  Reflect.deleteProperty(globalThis, name);
 
 const performance = { now: () => clock.monotonic / 1e3, timeOrigin: clock.originMs };
 Object.assign(globalThis, timers, { global: globalThis, process, performance });

@@ -58,7 +58,8 @@ function printObject(value, depth, parent) {
   const self = { value, parent };
   if (value[CUSTOM]) return format(value[CUSTOM](depth, {}, inspect));
   if (getPrototypeOf(value) === objectPrototype) return depth < 0 ? "[Object]" : printFields(value, depth, self);
-  if (value instanceof Error) return (parent ? `[${value}]` : value.stack) + (keys(value).length > 0 ? " " + printFields(value, depth, self) : "");
+  if (value instanceof Error)
+    return (parent ? `[${value}]` : value.stack) + (keys(value).length > 0 ? " " + printFields(value, depth, self) : "");
   if (value instanceof RegExp) return String(value);
   const name = value.constructor?.name ?? "Object";
   if (name === "Date") return value.toJSON() ?? "Invalid Date";
@@ -66,10 +67,14 @@ function printObject(value, depth, parent) {
   /** @param {unknown} item */
   const printItem = (item) => (typeof item === "number" ? item : print(item, depth - 1, self));
   if (Array.isArray(value)) return `[${list(value.slice(0, MAX_ITEMS).map(printItem), value.length)}]`;
-  if (!(value instanceof Map || value instanceof Set || value.BYTES_PER_ELEMENT)) return name + " " + printFields(value, depth, self);
+  if (!(value instanceof Map || value instanceof Set || value.BYTES_PER_ELEMENT))
+    return name + " " + printFields(value, depth, self);
   const first = value[Symbol.iterator]().take(MAX_ITEMS).toArray();
   const size = value.size ?? value.length;
-  const items = list(first.map(value instanceof Map ? (/** @type {unknown[]} */ entry) => entry.map(printItem).join(" => ") : printItem), size);
+  const items = list(
+    first.map(value instanceof Map ? (/** @type {unknown[]} */ entry) => entry.map(printItem).join(" => ") : printItem),
+    size,
+  );
   return `${name}(${size}) ${value.BYTES_PER_ELEMENT ? `[${items}]` : `{${items}}`}`;
 }
 
@@ -115,7 +120,9 @@ function formatAll(values) {
   let next = 1;
   let text = typeof first === "string" ? first : print(first, DEFAULT_DEPTH, null);
   if (values.length > 1 && text === first && text.includes("%")) {
-    text = text.replace(/%[sdifjoOc%]/g, (mark) => (mark === "%%" ? "%" : next < values.length ? PLACEHOLDERS[mark](values[next++]) : mark));
+    text = text.replace(/%[sdifjoOc%]/g, (mark) =>
+      mark === "%%" ? "%" : next < values.length ? PLACEHOLDERS[mark](values[next++]) : mark,
+    );
   }
   while (next < values.length) {
     const value = values[next++];

@@ -9,7 +9,8 @@ let ticks = [];
 /** @type {Map<Promise<unknown>, unknown>} */
 const rejections = new Map();
 
-host.trackRejection = (promise, reason, isHandled) => void (isHandled ? rejections.delete(promise) : rejections.set(promise, reason));
+host.trackRejection = (promise, reason, isHandled) =>
+  void (isHandled ? rejections.delete(promise) : rejections.set(promise, reason));
 
 host.fail = (error) => require("./failure.cjs").fail(error);
 

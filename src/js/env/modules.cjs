@@ -52,13 +52,20 @@ function resolveBuiltin(specifier) {
   if (name !== specifier || NODE_MODULES.test(name)) throw unsupported(`the module node:${name}`);
   if (/^(https?|jsr|npm):/.test(name)) throw unsupported(`the Deno import "${name}"`);
   const isFile = SUFFIXES.some((suffix) => files.has(name + suffix));
-  throw Object.assign(unsupported(`the npm package "${name}"`, isFile ? `For your own file, write "./${name}".` : BUNDLE_ADVICE), {
-    code: "MODULE_NOT_FOUND",
-  });
+  throw Object.assign(
+    unsupported(`the npm package "${name}"`, isFile ? `For your own file, write "./${name}".` : BUNDLE_ADVICE),
+    {
+      code: "MODULE_NOT_FOUND",
+    },
+  );
 }
 
 /** Returns a file's text for the engine, which takes C strings. @param {string} name */
-const sourceOf = (name) => (files.get(name) ?? "").replace(/^\uFEFF/, "").replace(/^#!/, "//").replaceAll("\0", "\\u0000");
+const sourceOf = (name) =>
+  (files.get(name) ?? "")
+    .replace(/^\uFEFF/, "")
+    .replace(/^#!/, "//")
+    .replaceAll("\0", "\\u0000");
 
 /** @param {any} error @param {string} location Used if the error has none. */
 function markCompileError(error, location) {
@@ -75,7 +82,10 @@ function compile(name) {
   if (!compiled.has(name)) {
     const source = sourceOf(name);
     try {
-      compiled.set(name, host.evaluate(`(function (exports, require, module, __filename, __dirname) {${source}\n})`, name, false));
+      compiled.set(
+        name,
+        host.evaluate(`(function (exports, require, module, __filename, __dirname) {${source}\n})`, name, false),
+      );
     } catch (error) {
       if (name.endsWith(".cjs") || !ES_SYNTAX.test(source)) throw markCompileError(withoutWrapper(name) ?? error, `${name}:1`);
       compiled.set(name, null);
@@ -118,7 +128,14 @@ function runCommonJs(name) {
   const record = { exports: {}, id: name, filename: `/${name}`, parent: name === main ? null : {} };
   cache.set(name, record);
   try {
-    compile(name)?.call(record.exports, record.exports, createRequire(name), record, record.filename, path.dirname(record.filename));
+    compile(name)?.call(
+      record.exports,
+      record.exports,
+      createRequire(name),
+      record,
+      record.filename,
+      path.dirname(record.filename),
+    );
   } catch (error) {
     cache.delete(name);
     throw error;
@@ -149,7 +166,10 @@ function runEsModule(name) {
 
 /** Returns the first line with all of these texts. The engine does not locate a failed import. @param {string} name @param {string[]} texts */
 function findLine(name, ...texts) {
-  const index = sourceOf(name).replaceAll("'", '"').split("\n").findIndex((line) => texts.every((text) => line.includes(text)));
+  const index = sourceOf(name)
+    .replaceAll("'", '"')
+    .split("\n")
+    .findIndex((line) => texts.every((text) => line.includes(text)));
   return index < 0 ? "" : `${name}:${index + 1}`;
 }
 

@@ -22,18 +22,20 @@ const indexOf = Function.prototype.call.bind(String.prototype.indexOf);
 /** @param {string} tag @param {string} location @param {string} payload */
 function emit(tag, location, payload) {
   result += tag + location + "\t" + payload + "\n";
-  if (++count > MAX_OUTPUTS_PER_TURN) stopAtLimit(`it produced more than ${MAX_OUTPUTS_PER_TURN} messages, log lines and writes at once.`);
+  if (++count > MAX_OUTPUTS_PER_TURN)
+    stopAtLimit(`it produced more than ${MAX_OUTPUTS_PER_TURN} messages, log lines and writes at once.`);
   if (result.length > MAX_MB_PER_TURN << 20) stopAtLimit(`it produced more than ${MAX_MB_PER_TURN} MB of output at once.`);
 }
 
 /** Writes to standard output or standard error. @param {"O" | "E"} tag @param {string} text @param {Function} entry See `locateOutput`. */
 function write(tag, text, entry = write) {
   lastLocation = locateOutput(entry);
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const end = indexOf(text, "\n", start);
     if (end < 0) {
       unfinished[tag] += text.slice(start);
-      if (unfinished[tag].length > MAX_MB_PER_TURN << 20) stopAtLimit(`it wrote more than ${MAX_MB_PER_TURN} MB without a newline.`);
+      if (unfinished[tag].length > MAX_MB_PER_TURN << 20)
+        stopAtLimit(`it wrote more than ${MAX_MB_PER_TURN} MB without a newline.`);
       return;
     }
     const line = unfinished[tag] + text.slice(start, end);

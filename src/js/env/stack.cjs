@@ -13,7 +13,9 @@ const HELPER =
 
 const NativeError = Error;
 const { captureStackTrace } = Error;
-const setFrameLimit = /** @type {(frames: number) => void} */ (Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.set).bind(Error);
+const setFrameLimit = /** @type {(frames: number) => void} */ (
+  Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.set?.bind(Error)
+);
 /** An array, which the native `onError` can tell apart quickly. */
 const captured = Object.assign([], { stack: /** @type {Sites} */ ([]) });
 const nativeStack = /** @type {PropertyDescriptor} */ (Object.getOwnPropertyDescriptor(Error.prototype, "stack"));
@@ -92,7 +94,9 @@ function findCaller(entry, frames) {
     const file = /** @type {string} */ (site.getFileName());
     if (!programFiles[file]) continue;
     // The executor of a promise counts as part of the function that creates the promise.
-    const name = site.getFunctionName() || (sites[index + 1]?.getFunctionName() === "Promise" && (sites[index + 2]?.getFunctionName() ?? "rpc"));
+    const name =
+      site.getFunctionName() ||
+      (sites[index + 1]?.getFunctionName() === "Promise" && (sites[index + 2]?.getFunctionName() ?? "rpc"));
     if (!name || !(helperNames[name] ??= HELPER.test(name))) return file + ":" + site.getLineNumber();
     helper = site;
   }

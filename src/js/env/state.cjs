@@ -9,7 +9,10 @@ const MAX_ITEMS = 5_000;
 /** @param {string} _key @param {unknown} value */
 function replacer(_key, value) {
   if (value instanceof Set) return { $set: [...value] };
-  if (value instanceof Map) return Object.fromEntries(Array.from(value, ([key, item]) => [typeof key === "object" ? JSON.stringify(key) : String(key), item]));
+  if (value instanceof Map)
+    return Object.fromEntries(
+      Array.from(value, ([key, item]) => [typeof key === "object" ? JSON.stringify(key) : String(key), item]),
+    );
   return typeof value === "bigint" || (typeof value === "number" && !Number.isFinite(value)) ? String(value) : value;
 }
 

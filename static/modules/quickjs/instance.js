@@ -127,7 +127,10 @@ export class Instance {
     wasm.qjs_set_module_loader(1);
     this.#host = wasm.qjs_new_object();
     for (const name of Object.keys(this.#functions)) {
-      this.#setOnHost(name, this.#withText(name, (address, length) => wasm.qjs_new_host_function(address, length, 0)));
+      this.#setOnHost(
+        name,
+        this.#withText(name, (address, length) => wasm.qjs_new_host_function(address, length, 0)),
+      );
     }
     const boot = this.#evaluate(this.#platform.environment["boot.cjs"], "node:boot.cjs", 0);
     if (this.#call(boot, [wasm.qjs_dup_value(this.#host)]) === THROWN) throw new TypeError("the environment failed to start");
@@ -136,7 +139,8 @@ export class Instance {
   /** @type {Record<string, (...args: Handle[]) => Handle>} */
   #functions = {
     read: (file) => this.#newString(this.#platform.environment[this.#toText(file)]),
-    evaluate: (source, file, isModule) => this.#evaluate(this.#toText(source), this.#toText(file), this.#wasm.qjs_get_bool(isModule)),
+    evaluate: (source, file, isModule) =>
+      this.#evaluate(this.#toText(source), this.#toText(file), this.#wasm.qjs_get_bool(isModule)),
     runJobs: () => {
       while (this.#wasm.qjs_is_job_pending()) if (this.#wasm.qjs_execute_pending_job() < 0) return THROWN;
       return this.#wasm.qjs_get_undefined();
@@ -159,7 +163,8 @@ export class Instance {
     const refuse = () => NOT_IMPLEMENTED;
     return {
       env: {
-        host_call: (name, nameLength, _this, count, args) => this.#functions[this.#decode(name, nameLength)](...this.#words(args, count)),
+        host_call: (name, nameLength, _this, count, args) =>
+          this.#functions[this.#decode(name, nameLength)](...this.#words(args, count)),
         host_interrupt: () => this.#charge(1),
         host_promise_rejection: (promise, reason, isHandled) => {
           const result = this.#callHost("trackRejection", [promise, reason, this.#wasm.qjs_new_number(isHandled)]);
@@ -197,7 +202,9 @@ export class Instance {
 
   /** @param {string} source @param {string} file @param {number} isModule */
   #evaluate(source, file, isModule) {
-    return this.#checked(this.#withText(source, (code, length) => this.#withText(file, (name) => this.#wasm.qjs_eval(code, length, name, isModule))));
+    return this.#checked(
+      this.#withText(source, (code, length) => this.#withText(file, (name) => this.#wasm.qjs_eval(code, length, name, isModule))),
+    );
   }
 
   /** @param {string} name @param {Handle} value */
@@ -208,7 +215,10 @@ export class Instance {
 
   /** Returns undefined if the function threw. @param {string} name @param {string[]} args */
   #callForText(name, ...args) {
-    const result = this.#callHost(name, args.map((text) => this.#newString(text)));
+    const result = this.#callHost(
+      name,
+      args.map((text) => this.#newString(text)),
+    );
     if (result === THROWN) return undefined;
     const text = this.#toText(result);
     this.#wasm.qjs_free_value(result);
@@ -217,7 +227,10 @@ export class Instance {
 
   /** @param {string} name @param {Handle[]} args */
   #callHost(name, args) {
-    return this.#call(this.#withText(name, (key) => this.#wasm.qjs_get_prop_string(this.#host, key)), args);
+    return this.#call(
+      this.#withText(name, (key) => this.#wasm.qjs_get_prop_string(this.#host, key)),
+      args,
+    );
   }
 
   /** Calls a function, and frees it and its arguments. @param {Handle} callee @param {Handle[]} args */

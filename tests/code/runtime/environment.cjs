@@ -43,7 +43,10 @@ function events() {
 
 function values() {
   assert.equal(require("tty").isatty(99), false);
-  assert.equal(util.format("%s %d%% %j", "a", "2", [1], { "b-c": undefined, d: [1n, "x"] }), "a 2% [1] { 'b-c': undefined, d: [ 1n, 'x' ] }");
+  assert.equal(
+    util.format("%s %d%% %j", "a", "2", [1], { "b-c": undefined, d: [1n, "x"] }),
+    "a 2% [1] { 'b-c': undefined, d: [ 1n, 'x' ] }",
+  );
   assert.equal(util.inspect([new Map([[1, new Set([2])]]), [[[3]]]]), "[ Map(1) { 1 => Set(1) { 2 } }, [ [ [Array] ] ] ]");
   const original = { map: new Map([[{}, new Set([1])]]), date: new Date(5), bytes: new Uint8Array([1]) };
   original.self = original;
@@ -59,21 +62,30 @@ function bytes() {
   const [text, decoder] = ["aé😀", new TextDecoder()];
   assert.equal(Buffer.from(text).toString("hex"), "61c3a9f09f9880");
   assert.equal(`${Buffer.concat([Buffer.from("YQ==", "base64"), Buffer.from([0xff])])}`, "a\ufffd");
-  assert.equal([...new TextEncoder().encode(text)].map((byte) => decoder.decode(Uint8Array.of(byte), { stream: true })).join(""), text);
+  assert.equal(
+    [...new TextEncoder().encode(text)].map((byte) => decoder.decode(Uint8Array.of(byte), { stream: true })).join(""),
+    text,
+  );
   assert.equal(Buffer.from([1, 2]).readUInt16BE(), 258);
   assert.match(crypto.randomUUID(), /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
   assert.deepEqual([crypto.randomBytes(5).length, crypto.randomInt(7, 8)], [5, 7]);
 }
 
 function dates() {
-  for (const date of [new Date(2020, 0, 2, 3), ...["2020-01-02T03:00", "Jan 2 2020 03:00", "2020-01-02T04:00+01:00"].map((text) => new Date(text))]) {
+  for (const date of [
+    new Date(2020, 0, 2, 3),
+    ...["2020-01-02T03:00", "Jan 2 2020 03:00", "2020-01-02T04:00+01:00"].map((text) => new Date(text)),
+  ]) {
     assert.deepEqual([date.toISOString(), date.getHours(), Date.parse(date)], ["2020-01-02T03:00:00.000Z", 3, +date]);
   }
   assert.equal(`${new Date(0)}`, "Thu Jan 01 1970 00:00:00 GMT+0000 (Coordinated Universal Time)");
 }
 
 function math() {
-  assert.deepEqual([Math.log2(2 ** 29), Math.log10(1000), Math.cbrt(-27), Math.hypot(3, 4), Math.pow(10, 15)], [29, 3, -3, 5, 1e15]);
+  assert.deepEqual(
+    [Math.log2(2 ** 29), Math.log10(1000), Math.cbrt(-27), Math.hypot(3, 4), Math.pow(10, 15)],
+    [29, 3, -3, 5, 1e15],
+  );
   for (const pair of ["sin asin", "cos acos", "tan atan", "sinh asinh", "cosh acosh", "tanh atanh", "exp log", "expm1 log1p"]) {
     const [forward, inverse] = pair.split(" ");
     assert(Math.abs(Math[inverse](Math[forward](0.7)) - 0.7) < 1e-15, pair);
