@@ -117,6 +117,8 @@ impl Editor {
     pub fn general_form(&self, run_names: &RunNames) -> Option<FormRow> {
         let mut form = self.form("", run_names)?;
         if let super::Control::Rows(rows) = &mut form.holds {
+            // The workspace edits the code. A file name with a dot is not a valid path here.
+            rows.retain(|row| row.at != "code");
             rows.retain(|row| !SECTIONS.iter().any(|other| !other.at.is_empty() && other.at.starts_with(&row.at)));
         }
         Some(form)

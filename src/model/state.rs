@@ -4,6 +4,7 @@
 //! world, the run's `History` and the last [`LOG_WINDOW_DURATION`] of the log, so they follow time travel and cannot
 //! change a run.
 
+mod console;
 mod faults;
 mod history;
 mod partition;

@@ -1,6 +1,6 @@
 //! The application's state, without Yew or a browser: [`Action`]s go in, frames and panel models come out.
 //!
-//! It reads no clock and does no I/O. The caller supplies elapsed time and file contents, so the same calls produce the
+//! It has no clock and does no I/O. The caller supplies elapsed time and file contents, so the same calls produce the
 //! same frames, and the whole app can be tested natively.
 //!
 //! | Module | Responsibility |
@@ -29,8 +29,8 @@ mod queries;
 mod text;
 
 pub use action::{
-    Action, BreakpointAction, BreakpointDraft, BreakpointKind, ChartAction, ChartRange, ChartSeries, CompareAction,
-    FaultAction, GuideAction, SelectionAction, Severity, StateMode, StopKind, TraceAction, ViewAction,
+    Action, BreakpointAction, BreakpointDraft, BreakpointKind, ChartAction, ChartRange, ChartSeries, CodeAction,
+    CompareAction, FaultAction, GuideAction, SelectionAction, Severity, StateMode, StopKind, TraceAction, ViewAction,
 };
 #[cfg(target_arch = "wasm32")]
 pub(crate) use coordinator::PosterState;
@@ -67,6 +67,9 @@ pub use panels::slider::Slider;
 pub use panels::status::{property_results, recent_event_announcement, state_announcements, state_summary, verdict};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use panels::timed_faults::{region_faults, timed_faults};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use panels::workspace::assignment_json;
+pub use panels::workspace::workspace_json;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use parts::{Analysis, Horizon};
 pub use parts::{

@@ -11,6 +11,7 @@ mod lesson;
 mod marks;
 mod moment;
 mod nemesis;
+mod recall;
 mod revisions;
 mod schedule;
 mod seed_check;
@@ -28,6 +29,7 @@ pub use highlights::{Highlights, MAX_HIGHLIGHTS};
 pub(crate) use lesson::{ScriptRunner, StepStart};
 pub use marks::{Mark, MarkKind, MarkTrack};
 pub use moment::{Cursor, DocumentSource, MAX_ACTIONS, Moment, SavedBranch, TimedAction};
+pub(crate) use recall::RecordFinder;
 pub(crate) use schedule::FaultSchedule;
 pub(crate) use seed_check::{SeedCheck, SeedOutcome};
 pub use snapshots::{FIRST_SNAPSHOT_STEP, MAX_SNAPSHOT_BYTES, MAX_SNAPSHOTS};
@@ -59,6 +61,8 @@ pub struct Timeline {
     branches: BranchTree,
     next_action: usize,
     run: Run,
+    /// The start of a run with code. A new run would execute the code again, while a copy recalls its outputs.
+    start: Option<Box<Run>>,
     log: Log,
     /// During a seek, the time from which records are kept.
     log_from: Time,
@@ -114,6 +118,7 @@ impl Timeline {
             if settings.is_empty() { document.clone() } else { Rc::new(document.with_settings(&settings)?) };
         let run = Run::new(configured, seed)?.with_history();
         Ok(Timeline {
+            start: document.code.is_some().then(|| Box::new(run.clone())),
             document,
             seed,
             settings: Rc::new(settings),
@@ -427,15 +432,17 @@ impl Timeline {
         branch.actions.clone()
     }
 
+    fn initial_run(&self) -> Option<Run> {
+        // `Run::new` succeeded before with the same input, so it cannot fail.
+        let build = || Some(Run::new(self.run.document().clone(), self.seed).ok()?.with_history());
+        let mut run = self.start.as_deref().cloned().or_else(build)?;
+        self.observed_step.into_iter().for_each(|index| run.observe_step(index));
+        Some(run)
+    }
+
     /// Resumes from `run` with `next_action` actions applied, or from the start if `run` is `None`.
     fn restore(&mut self, run: Option<Run>, next_action: usize) {
-        // `Run::new` succeeded before with the same input, so it cannot fail.
-        let from_start = || {
-            let mut run = Run::new(self.run.document().clone(), self.seed).ok()?.with_history();
-            self.observed_step.into_iter().for_each(|index| run.observe_step(index));
-            Some(run)
-        };
-        if let Some(run) = run.or_else(from_start) {
+        if let Some(run) = run.or_else(|| self.initial_run()) {
             (self.run, self.next_action) = (run, next_action);
             self.log.clear();
         }
@@ -499,13 +506,15 @@ impl Timeline {
         true
     }
 
-    /// Returns the actions that a link carries: those up to the cursor, or the whole fault schedule of a design.
+    /// Returns the actions that a link carries: those up to the cursor, or the whole fault schedule of a design or
+    /// of code.
     fn shared_actions(&self) -> &[TimedAction] {
-        if self.document.is_design() { self.actions() } else { &self.actions()[..self.next_action] }
+        let is_schedule = self.document.is_design() || self.document.code.is_some();
+        if is_schedule { self.actions() } else { &self.actions()[..self.next_action] }
     }
 
     /// Returns the inputs up to the cursor, as a value that can be shared. An architecture without a lesson includes
-    /// its later actions too.
+    /// its later actions too, and so does a scenario with code.
     pub fn moment(&self) -> Moment {
         Moment {
             document: self.document.clone(),

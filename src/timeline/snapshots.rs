@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::scenario::Run;
-use crate::sim::{MemoryUsage, Micros, Time};
+use crate::sim::{MemoryUsage, Micros, RecordId, Time};
 
 use super::moment::{Cursor, TimedAction};
 
@@ -149,6 +149,15 @@ impl SnapshotStore {
     /// Takes no snapshot until the next seek.
     pub fn suspend(&mut self) {
         self.next_due_step = u64::MAX;
+    }
+
+    /// Returns a branch's last snapshot before a record, or else the start.
+    pub fn last_before(&self, id: RecordId, branch_actions: &Rc<Vec<TimedAction>>) -> &Snapshot {
+        let usable = |snapshot: &&Snapshot| {
+            snapshot.run.as_ref().is_some_and(|run| run.world.last_record() < id)
+                && is_on_branch(&snapshot.actions, snapshot.next_action, snapshot.now, branch_actions)
+        };
+        self.snapshots.iter().rfind(usable).unwrap_or(&self.snapshots[0])
     }
 
     /// Resets the snapshot schedule after a seek.

@@ -76,7 +76,8 @@ impl Session {
         Self::with_dispatch(player, Player::dispatch_without_editor)
     }
 
-    fn with_dispatch(player: Player, dispatch: fn(&mut Player, Action)) -> Self {
+    fn with_dispatch(mut player: Player, dispatch: fn(&mut Player, Action)) -> Self {
+        player.set_clock(js_sys::Date::now);
         Self(Rc::new(Inner {
             dispatch,
             player: RefCell::new(player),

@@ -89,6 +89,7 @@ fn mount_app(player: Player, settings: Settings, language: Language, has_poster:
     let services = if settings.embed {
         Services::for_embed(&session, &settings, open_any_url)
     } else {
+        session.with_player_mut(Player::offer_workspace);
         spawn_local(scenarios::prefetch());
         Services::for_app(&session, &settings)
     };

@@ -8,6 +8,7 @@ use std::any::Any;
 use crate::model::{Record, RecordKind, World};
 use crate::sim::{MemoryUsage, Micros};
 
+use super::console::Console;
 use super::faults::FaultLog;
 use super::tracks::Tracks;
 use super::versions::Versions;
@@ -63,6 +64,8 @@ pub(crate) struct History {
     pub(super) recorded: Recorded,
     pub(super) faults: FaultLog,
     observers: Vec<Box<dyn Observer>>,
+    /// Only a scenario with code has one.
+    pub console: Option<Box<Console>>,
 }
 
 impl History {
@@ -72,13 +75,17 @@ impl History {
         let views = super::views_with(&is_used);
         let mut observers: Vec<Box<dyn Observer>> = views.iter().flat_map(|view| (view.observers)()).collect();
         observers.push(Box::new(crate::common::panels::LatencyObserver::new(world)));
-        History { recorded: Recorded::default(), faults: FaultLog::default(), observers }
+        let console = world.templates().iter().any(|template| template.program.is_some()).then(Box::default);
+        History { recorded: Recorded::default(), faults: FaultLog::default(), observers, console }
     }
 
     /// Takes the records of one step.
     pub fn observe(&mut self, records: &[Record], world: &World) {
         if self.observers.is_empty() {
             return;
+        }
+        if let Some(console) = &mut self.console {
+            records.iter().for_each(|record| console.observe(record));
         }
         for record in records {
             match &record.what {
@@ -101,6 +108,7 @@ impl History {
         self.recorded.tracks.add_memory_usage(usage);
         self.recorded.versions.add_memory_usage(usage);
         self.faults.add_memory_usage(usage);
+        self.console.iter().for_each(|console| console.add_memory_usage(usage));
         for observer in &self.observers {
             usage.add_exclusive(size_of_val(observer) + size_of_val(&**observer));
             observer.add_memory_usage(usage);

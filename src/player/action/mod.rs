@@ -1,9 +1,11 @@
 //! Everything that a user can ask for, as values. Gestures, keys, menu entries and embed commands all produce these.
 
 mod breakpoints;
+mod code;
 mod views;
 
 pub use breakpoints::{BreakpointAction, BreakpointDraft, BreakpointKind};
+pub use code::CodeAction;
 pub use views::{ChartAction, ChartRange, ChartSeries, StateMode, TraceAction, ViewAction};
 
 use std::rc::Rc;
@@ -135,6 +137,8 @@ pub enum Action {
     Guide(GuideAction),
     /// Edits the faults of a design.
     Fault(FaultAction),
+    /// Runs or checks the scenario's code.
+    Code(CodeAction),
 }
 
 /// An edit of a design's faults. A fault is identified by the index of the timeline action that starts it.

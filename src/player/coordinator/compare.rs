@@ -46,9 +46,9 @@ impl Player {
 
     /// Moves the pinned run toward the cursor.
     pub(super) fn advance_baseline(&mut self) {
-        let at = self.destination();
+        let (at, pacer) = (self.destination(), self.pacer());
         if let Some(baseline) = &mut self.baseline {
-            baseline.follow(at);
+            baseline.follow(at, pacer);
             baseline.update_findings(&self.timeline);
         }
     }

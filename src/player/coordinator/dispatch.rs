@@ -2,7 +2,7 @@
 
 use crate::editor::{EditCommand, Start, are_compatible};
 use crate::model::{World, find_kind};
-use crate::player::action::{Action, BreakpointAction, SelectionAction, StopKind, ViewAction};
+use crate::player::action::{Action, BreakpointAction, CodeAction, SelectionAction, StopKind, ViewAction};
 use crate::player::host::command::{Command, CommandContext};
 use crate::player::parts::{Reschedule, SearchSession};
 use crate::scenario::{LessonStep, SimAction};
@@ -14,15 +14,15 @@ use super::Player;
 impl Player {
     /// Performs an action. If it cannot be performed, a notice explains why.
     pub fn dispatch(&mut self, action: Action) {
-        self.route(action, Player::edit);
+        self.route(action, Player::edit, Player::dispatch_code);
     }
 
     /// Like [`Player::dispatch`], but ignores edits. The wasm for embeds calls only this, so it contains no editor.
     pub(crate) fn dispatch_without_editor(&mut self, action: Action) {
-        self.route(action, |_, _| {});
+        self.route(action, |_, _| {}, |_, _| {});
     }
 
-    fn route(&mut self, action: Action, on_edit: fn(&mut Player, &EditCommand)) {
+    fn route(&mut self, action: Action, on_edit: fn(&mut Player, &EditCommand), on_code: fn(&mut Player, CodeAction)) {
         self.dirty = true;
         if self.interrupt_search(&action) || self.interrupt_seek(&action) {
             return;
@@ -68,6 +68,7 @@ impl Player {
             Action::Resimulate => self.resimulate(),
             Action::Return => self.return_to_previous_run(),
             Action::Edit(edit) => on_edit(self, &edit),
+            Action::Code(action) => on_code(self, action),
             Action::Hunt => {
                 if self.search.start(&self.timeline, &mut self.notices) {
                     self.seeker.cancel(&mut self.timeline);
@@ -232,6 +233,7 @@ impl Player {
             | A::Reseed(_)
             | A::Return
             | A::Compare(_)
+            | A::Code(_)
             | A::Edit(_) => self.search.cancel(&mut self.notices),
             _ => {}
         }

@@ -66,10 +66,11 @@ impl Player {
     /// Continues the analysis for one frame. Returns whether there was work to do. A guided step has no table to fill.
     pub(super) fn advance_analysis(&mut self) -> bool {
         let is_wanted = !self.is_guided() && !self.seeker.is_seeking();
+        let pacer = self.pacer();
         let budget = if self.playing() { STEPS_WHILE_PLAYING } else { STEPS_WHILE_PAUSED };
         let Some(baseline) = self.baseline.as_mut().filter(|_| is_wanted) else { return false };
         let (pinned, findings) = baseline.update_findings(&self.timeline);
-        findings.advance(pinned, budget).unwrap_or_else(|problem| {
+        findings.advance(pinned, budget, pacer).unwrap_or_else(|problem| {
             self.notices.warn(problem.to_string());
             true
         })

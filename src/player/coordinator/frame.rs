@@ -28,17 +28,19 @@ impl Player {
         is_moving
             | self.is_baseline_behind()
             | self.advance_analysis()
+            | self.advance_check()
             | self.advance_guide(seconds.clamp(0.0, MAX_FRAME_SECONDS))
     }
 
     fn advance(&mut self, seconds: f64) -> bool {
+        let pacer = self.pacer();
         let mut changed = std::mem::take(&mut self.dirty);
         if self.seeker.is_seeking() {
             self.continue_seek();
             return true;
         }
         if self.search.is_running() {
-            if let Some(failure) = self.search.advance(&mut self.notices) {
+            if let Some(failure) = self.search.advance(&mut self.notices, pacer) {
                 self.open_failure(&failure);
             }
             return true;
@@ -62,7 +64,13 @@ impl Player {
                 self.continue_seek();
                 return true;
             }
-            self.playback.advance(&mut self.timeline, until);
+            let pause = self.workspace_pause().filter(|pause| *pause <= until);
+            self.playback.advance(&mut self.timeline, pause.unwrap_or(until), pacer);
+            if pause == Some(self.timeline.now()) {
+                self.playback.set_playing(false);
+                // The frame may have ended between two steps of that microsecond.
+                self.replay_to(Cursor { at: self.timeline.now(), steps: None });
+            }
             self.pause_at_breakpoint();
             self.follow_experiment(had_outcome);
             self.sync();
@@ -89,6 +97,7 @@ impl Player {
         self.dirty = true;
         self.advance_baseline();
         self.sync_guide();
+        self.sync_workspace();
         let world = &self.timeline.run().world;
         let seeking = self.seeker.is_seeking();
         self.views.follow_cursor();
@@ -197,7 +206,8 @@ impl Player {
 
     /// Advances the seek in progress, if there is one, by one frame's step budget.
     pub(super) fn continue_seek(&mut self) {
-        match self.seeker.advance(&mut self.timeline, &self.bookmarks, &self.breakpoints, &mut self.notices) {
+        let pacer = self.pacer();
+        match self.seeker.advance(&mut self.timeline, &self.bookmarks, &self.breakpoints, &mut self.notices, pacer) {
             None => {}
             Some(SeekOutcome::Pending | SeekOutcome::Done) => self.sync(),
             Some(SeekOutcome::Passed(at)) => self.seek(at),

@@ -3,6 +3,7 @@
 //! This file holds its accessors. `open` creates players, `replace` switches a player to another run, `dispatch` routes
 //! actions, and `frame` advances time. `compare` manages the pinned run, `guide` leads through a lesson, and `design` turns canvas gestures into edits.
 
+mod code;
 mod compare;
 mod design;
 #[cfg(target_arch = "wasm32")]
@@ -45,8 +46,8 @@ use super::export::{links, report};
 use super::host::status::{self, EmbedStatus};
 use super::import::FetchedCatalog;
 use super::parts::{
-    Announcer, Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, EditorSession, Guide, LessonProgress,
-    LinkedViews, Notice, Notices, Playback, SearchSession, Seeker, Viewport, user_actions,
+    Announcer, Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, Clock, EditorSession, Guide, LessonProgress,
+    LinkedViews, Notice, Notices, Playback, SearchSession, Seeker, Viewport, Workspace, user_actions,
 };
 use super::queries;
 
@@ -66,6 +67,8 @@ pub struct Player {
     views: LinkedViews,
     lesson: LessonProgress,
     guide: Guide,
+    workspace: Workspace,
+    clock: Option<Clock>,
     notices: Notices,
     announcer: Announcer,
     breakpoints: Breakpoints,
@@ -555,7 +558,7 @@ impl Player {
         let mut composer = self.image_composer(spec.view, spec.size);
         composer.set_default_caption(&self.timeline.document().title);
         let pinned = self.pinned().zip(self.pair_composer(spec.view, spec.size));
-        Animation::new(spec, &self.timeline, self.playback.speed(), composer, pinned)
+        Ok(Animation::new(spec, &self.timeline, self.playback.speed(), composer, pinned)?.paced_by(self.pacer()))
     }
 
     /// Returns the built-in poster of a run that has just been opened. That of a paused lesson step has one frame.

@@ -9,7 +9,7 @@ use crate::player::action::StopKind;
 use crate::player::import::{self, FetchResult, FetchedCatalog};
 use crate::player::parts::{
     Announcer, Bookmarks, Breakpoints, Clipboard, EditorSession, Guide, LessonProgress, LinkedViews, Notices, Playback,
-    SearchSession, Seeker, Viewport,
+    SearchSession, Seeker, Viewport, Workspace,
 };
 use crate::scenario::input::{Input, decode};
 use crate::scenario::{DEFAULT_SCENARIO, Document, Problem, RecordingOptions, builtin};
@@ -188,7 +188,10 @@ impl Player {
             player.playback.set_playing(true);
         }
         player.seeker.start_link(moment.cursor, &link.shown, quiet, &mut player.timeline);
-        player.continue_seek();
+        // Code waits for the first frame, when the player has a clock to limit it.
+        if !player.has_code() {
+            player.continue_seek();
+        }
         Ok(player)
     }
 
@@ -204,6 +207,8 @@ impl Player {
             views: LinkedViews::default(),
             lesson: LessonProgress::default(),
             guide: Guide::default(),
+            workspace: Workspace::default(),
+            clock: None,
             notices: Notices::default(),
             announcer: Announcer::default(),
             breakpoints: Breakpoints::default(),

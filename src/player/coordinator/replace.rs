@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use crate::link::{BaselineRun, DecodedLink};
 use crate::player::action::{Action, GuideAction, Severity};
-use crate::player::parts::{Attempt, is_linked, is_same_simulation};
+use crate::player::parts::{Attempt, RunResult, Workspace, is_linked, is_same_simulation};
 use crate::scenario::{Document, Problem, builtin};
 use crate::scene::Target;
 use crate::sim::Time;
@@ -18,6 +18,8 @@ impl Player {
         let previous = std::mem::replace(self, player);
         self.editor = previous.editor;
         self.clip = previous.clip;
+        self.clock = previous.clock;
+        self.workspace.is_focused = previous.workspace.is_focused;
         self.views.inherit_open(previous.views);
         self.viewport.inherit_canvas(&previous.viewport, &self.timeline.run().world);
     }
@@ -43,7 +45,7 @@ impl Player {
         };
         // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
         let previous = if self.is_modified { Some(self.save_run()) } else { self.previous_run.take() };
-        let is_guided = self.is_guided();
+        let is_guided = self.is_guided() || self.is_coding();
         self.replace_with(player);
         if is_guided {
             // The browser's Back button leads to the previous lesson.
@@ -151,6 +153,7 @@ impl Player {
         }
         self.viewport.reset_layout(document);
         self.lesson.clamp_step(document);
+        self.workspace = Workspace { is_focused: self.workspace.is_focused, ..Workspace::default() };
         self.replace_timeline(timeline);
         self.reselect(&selected, old_document.groups.len() == document.groups.len());
         if continues {
@@ -209,7 +212,7 @@ impl Player {
     }
 
     /// Switches to another timeline of the same scenario, at its beginning.
-    fn replace_timeline(&mut self, timeline: Timeline) {
+    pub(super) fn replace_timeline(&mut self, timeline: Timeline) {
         self.install_timeline(timeline);
         self.begin_run();
     }
@@ -218,6 +221,7 @@ impl Player {
     pub(super) fn install_timeline(&mut self, mut timeline: Timeline) {
         timeline.inherit_revisions(&self.timeline);
         self.timeline = timeline;
+        self.workspace.result = RunResult::default();
         self.share_snapshot_budget();
         self.breakpoints.move_to(&mut self.timeline);
     }

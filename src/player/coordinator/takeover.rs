@@ -44,8 +44,9 @@ impl Player {
             self.seek_unclamped(spec.from + playback_time(poster.seconds % loop_seconds, self.speed()));
         }
 
-        // The poster of a comparison has another layout, so a click in it only starts the embed.
-        let (x, y) = poster.click.filter(|_| self.baseline.is_none())?;
+        // The poster of a comparison has another layout, so a click in it only starts the embed. So it does
+        // with code, whose replay can take too long to wait for.
+        let (x, y) = poster.click.filter(|_| self.baseline.is_none() && !self.has_code())?;
         // The nodes of a link exist only once it has been replayed.
         while self.advance_seek() {}
         let mut list = DisplayList::default();

@@ -38,6 +38,9 @@ impl Player {
     /// Pins the broken design if it has been edited since, and otherwise the current run. A notice offers the other.
     pub(super) fn pin_current_or_unedited(&mut self) {
         self.dismiss_version_offer();
+        if self.pin_previous_code() {
+            return;
+        }
         self.before_edits.take_if(|previous| is_same_simulation(&previous.document, self.timeline.document()));
         let previous = self.before_edits.as_ref().filter(|_| self.baseline.is_none());
         match previous.map(|previous| previous.was_broken) {

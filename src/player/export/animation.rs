@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use crate::link::BaselineRun;
-use crate::player::parts::{Playback, SEEK_STEPS_PER_FRAME, build_timeline};
+use crate::player::parts::{Pacer, Playback, SEEK_STEPS_PER_FRAME, build_timeline};
 use crate::scene::DisplayList;
 use crate::sim::{Micros, Time, format_time};
 use crate::timeline::{Cursor, Timeline};
@@ -56,6 +56,7 @@ pub struct Animation {
     list: DisplayList,
     /// The frame that the timeline is seeking to.
     seek_frame: Option<u32>,
+    pacer: Pacer,
 }
 
 impl Animation {
@@ -94,7 +95,12 @@ impl Animation {
             pinned,
             list: DisplayList::default(),
             seek_frame: None,
+            pacer: Pacer::default(),
         })
+    }
+
+    pub(in crate::player) fn paced_by(self, pacer: Pacer) -> Animation {
+        Animation { pacer, ..self }
     }
 
     /// Returns the number of frames.
@@ -144,7 +150,9 @@ impl Animation {
             self.pinned.iter_mut().for_each(|(pinned, _)| pinned.begin_seek(cursor));
         }
         let sides = self.pinned.iter_mut().map(|(pinned, _)| pinned).chain([&mut self.timeline]);
-        if sides.map(|side| side.continue_seek(cursor, SEEK_STEPS_PER_FRAME)).any(|has_arrived| !has_arrived) {
+        let seek =
+            |side: &mut Timeline| self.pacer.run(SEEK_STEPS_PER_FRAME, &mut |steps| side.continue_seek(cursor, steps));
+        if sides.map(seek).any(|has_arrived| !has_arrived) {
             return None;
         }
         self.seek_frame = None;

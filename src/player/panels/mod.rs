@@ -20,3 +20,4 @@ pub mod share;
 pub mod slider;
 pub mod status;
 pub mod timed_faults;
+pub mod workspace;

@@ -7,6 +7,7 @@ use crate::sim::Time;
 use crate::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Timeline};
 
 use super::findings::Findings;
+use super::pacer::Pacer;
 use super::playback::Playback;
 use super::seeker::SEEK_STEPS_PER_FRAME;
 use super::viewport::Viewport;
@@ -54,7 +55,7 @@ impl Baseline {
     }
 
     /// Advances toward `at` by at most one frame's step budget.
-    pub fn follow(&mut self, at: Time) {
+    pub fn follow(&mut self, at: Time, pacer: Pacer) {
         /// A step forward up to this long, in microseconds, is played instead of looking for a snapshot.
         const MAX_PLAYED_MICROS: u64 = 1_000_000;
         if self.target == Some((at, true)) {
@@ -64,7 +65,8 @@ impl Baseline {
         if self.target.is_none_or(|(target, _)| target != at) && (at < now || at.0 - now.0 > MAX_PLAYED_MICROS) {
             self.timeline.begin_seek(cursor);
         }
-        self.target = Some((at, self.timeline.continue_seek(cursor, SEEK_STEPS_PER_FRAME)));
+        let has_arrived = pacer.run(SEEK_STEPS_PER_FRAME, &mut |steps| self.timeline.continue_seek(cursor, steps));
+        self.target = Some((at, has_arrived));
     }
 
     /// Draws its canvas at a size in CSS pixels, with the display preferences of the `main` canvas.

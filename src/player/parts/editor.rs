@@ -161,4 +161,5 @@ pub fn is_same_simulation(a: &Document, b: &Document) -> bool {
         && a.links == b.links
         && a.load == b.load
         && a.plans == b.plans
+        && a.code == b.code
 }

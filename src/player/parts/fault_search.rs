@@ -4,6 +4,7 @@ use crate::player::action::Severity;
 use crate::timeline::{Counterexample, FaultSearch, Timeline};
 
 use super::notices::Notices;
+use super::pacer::Pacer;
 use super::playback::MAX_STEPS_PER_FRAME;
 
 /// The search in progress, if any.
@@ -39,8 +40,8 @@ impl SearchSession {
     }
 
     /// Searches for one frame. Returns the failure once the search has found and shrunk one.
-    pub fn advance(&mut self, notices: &mut Notices) -> Option<Counterexample> {
-        let search = self.0.take_if(|search| search.advance(MAX_STEPS_PER_FRAME))?;
+    pub fn advance(&mut self, notices: &mut Notices, pacer: Pacer) -> Option<Counterexample> {
+        let search = self.0.take_if(|search| pacer.run(MAX_STEPS_PER_FRAME, &mut |steps| search.advance(steps)))?;
         let failure = search.counterexample();
         if failure.is_none() {
             let tried = search.describe_progress();

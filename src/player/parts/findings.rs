@@ -11,6 +11,7 @@ use crate::sim::{Micros, Time};
 use crate::timeline::Timeline;
 
 use super::analysis::{Analysis, Horizon};
+use super::pacer::Pacer;
 
 pub struct Findings {
     /// The inputs of B.
@@ -52,13 +53,18 @@ impl Findings {
     }
 
     /// Takes up to `budget` steps of the analysis on each side. Returns whether there was work to do.
-    pub fn advance(&mut self, a: &Timeline, budget: u64) -> Result<bool, Problem> {
+    pub fn advance(&mut self, a: &Timeline, budget: u64, pacer: Pacer) -> Result<bool, Problem> {
         if let Some((horizon, seeds)) = self.request.take() {
             let runs = [BaselineRun::from_timeline(a), self.run.clone()];
             self.analysis = Some(Box::new(Analysis::new(runs, horizon, seeds)?));
         }
         let Some(mut analysis) = self.analysis.take() else { return Ok(false) };
-        if analysis.advance(budget)? {
+        let mut is_finished = Ok(false);
+        pacer.run(budget, &mut |steps| {
+            is_finished = analysis.advance(steps);
+            !matches!(is_finished, Ok(false))
+        });
+        if is_finished? {
             self.incident = Some(Rc::new(analysis.outcome()));
         } else {
             self.analysis = Some(analysis);

@@ -3,6 +3,8 @@
 use crate::sim::{Micros, Time};
 use crate::timeline::Timeline;
 
+use super::pacer::Pacer;
+
 /// The minimum and maximum speed, in simulated seconds per second.
 pub const SPEED_RANGE: (f64, f64) = (0.001, 100.0);
 /// The speeds that the faster and slower controls step through.
@@ -134,9 +136,9 @@ impl Playback {
 
     /// Runs the simulation to `until`, stopping early at a breakpoint or after [`MAX_STEPS_PER_FRAME`] steps.
     /// Later frames do not make up for the difference.
-    pub fn advance(&mut self, timeline: &mut Timeline, until: Time) {
+    pub fn advance(&mut self, timeline: &mut Timeline, until: Time, pacer: Pacer) {
         timeline.enable_breakpoints(true);
-        self.lagging = !timeline.advance(until, MAX_STEPS_PER_FRAME);
+        self.lagging = !pacer.run(MAX_STEPS_PER_FRAME, &mut |steps| timeline.advance(until, steps));
     }
 }
 

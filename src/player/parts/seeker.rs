@@ -8,6 +8,7 @@ use crate::timeline::{BranchId, Cursor, Timeline};
 use super::bookmarks::Bookmarks;
 use super::breakpoints::Breakpoints;
 use super::notices::Notices;
+use super::pacer::Pacer;
 use super::selection::Selection;
 use super::stops::Stops;
 
@@ -124,10 +125,11 @@ impl Seeker {
         bookmarks: &Bookmarks,
         breakpoints: &Breakpoints,
         notices: &mut Notices,
+        pacer: Pacer,
     ) -> Option<SeekOutcome> {
         let seek = self.seek.take()?;
         timeline.enable_breakpoints(matches!(seek.purpose, SeekPurpose::Scan(StopKind::Break)));
-        let reached = timeline.continue_seek(seek.to, SEEK_STEPS_PER_FRAME);
+        let reached = pacer.run(SEEK_STEPS_PER_FRAME, &mut |steps| timeline.continue_seek(seek.to, steps));
         if timeline.stopped_at().is_some() {
             return Some(SeekOutcome::Breakpoint);
         }

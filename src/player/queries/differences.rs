@@ -119,8 +119,12 @@ fn design_differences(a: &Document, b: &Document) -> Vec<Difference> {
         }
     }
     let [triggers_a, triggers_b] = [a, b].map(|document| document.cues.iter().filter(|event| event.when.is_some()));
-    let others =
-        [("Load", a.load != b.load), ("Fault plans", a.plans != b.plans), ("Events", triggers_a.ne(triggers_b))];
+    let others = [
+        ("Code", a.code != b.code),
+        ("Load", a.load != b.load),
+        ("Fault plans", a.plans != b.plans),
+        ("Events", triggers_a.ne(triggers_b)),
+    ];
     for (name, _) in others.iter().filter(|(_, differs)| *differs) {
         changes.push(Difference::of_value(name, ["original", "edited"]));
     }

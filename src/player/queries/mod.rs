@@ -6,6 +6,7 @@ pub mod comparison;
 pub mod comparison_rows;
 pub mod differences;
 pub mod error_chart;
+pub mod evidence;
 mod finished_requests;
 pub mod hidden_lines;
 pub mod incident;

@@ -10,9 +10,9 @@ use crate::trace::{Log, causal_graph, describe_record};
 /// The number of violations listed per property. The rest are counted.
 pub const MAX_LISTED_VIOLATIONS: usize = 12;
 /// The number of evidence records listed per violation.
-const MAX_EVIDENCE: usize = 8;
+pub(super) const MAX_EVIDENCE: usize = 8;
 /// The number of causal steps searched for the message behind a record.
-const MAX_CAUSE_DEPTH: usize = 6;
+pub(super) const MAX_CAUSE_DEPTH: usize = 6;
 
 /// A property of the scenario and its violations.
 #[derive(Clone, Debug, PartialEq)]

@@ -5,13 +5,14 @@ use std::rc::Rc;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::player::{Action, CompareAction};
+use crate::player::{Action, CompareAction, Player};
 use crate::scenario::{all_builtins, gallery_categories, title};
 use crate::ui::hooks::{
     LayoutAction, MenuKind, Overlay, Panel, Tab, use_document, use_language, use_layout, use_overlay, use_selector,
     use_session_handle,
 };
 
+use super::code::WorkspaceSwitch;
 use super::guide::ModeSwitch;
 use super::verdict::Verdict;
 use super::widgets::{Button, use_controlled_select};
@@ -25,6 +26,8 @@ pub fn Header() -> Html {
     let document = use_document();
 
     let toggle = |panel| layout.dispatcher().to_callback().reform(move |_| LayoutAction::Toggle(panel));
+    let shows_code = use_selector(Player::has_code_panel);
+    let first_panel = if shows_code { "Code" } else { "Lesson" };
     let can_search = !document.checks.is_empty() && !document.is_recording();
     let find_failure = session.callback(Action::Hunt);
     let comparing = use_selector(|player| player.pinned().is_some());
@@ -47,10 +50,11 @@ pub fn Header() -> Html {
             <Verdict />
             <span class="grow" />
             <ModeSwitch />
+            <WorkspaceSwitch />
             <Button
                 class="fold"
-                text="Lesson"
-                title="Lesson"
+                text={first_panel}
+                title={first_panel}
                 pressed={layout.lesson_open}
                 onclick={toggle(Panel::Lesson)}
             />

@@ -1,5 +1,6 @@
 //! Function components. [`Page`] and [`EmbedPage`] are the two layouts, and `widgets` holds the shared building blocks.
 
+mod code;
 mod comparison;
 mod design_summary;
 mod details;

@@ -10,6 +10,7 @@ use crate::ui::hooks::{
     use_layout, use_selector, use_shortcuts, use_stage, use_tab_follows_player,
 };
 
+use super::code::CodeWorkspace;
 use super::comparison::{Comparison, PinnedRun};
 use super::design_summary::DesignSummary;
 use super::details::Details;
@@ -43,6 +44,8 @@ fn PageLayout() -> Html {
     let editing = use_selector(|player| player.editor().is_some());
     let comparing = use_selector(|player| player.pinned().is_some());
     let guided = use_selector(Player::is_guided);
+    let coding = use_selector(Player::is_coding);
+    let shows_code = use_selector(Player::has_code_panel);
     let is_design = use_selector(|player| player.timeline().document().is_design());
     let stage = use_stage();
     let (page, lesson, details) = (use_node_ref(), use_node_ref(), use_node_ref());
@@ -54,10 +57,11 @@ fn PageLayout() -> Html {
 
     let class = classes!(
         "page",
-        guided.then_some("guided"),
+        (guided || coding).then_some("guided"),
+        coding.then_some("coding"),
         editing.then_some("building"),
         comparing.then_some("comparing"),
-        (!guided && !editing && !layout.lesson_open).then_some("no-lesson"),
+        (!guided && !coding && !editing && !layout.lesson_open).then_some("no-lesson"),
         (!layout.details_open).then_some("no-side"),
         layout.large_type.then_some("lecture"),
     );
@@ -65,23 +69,30 @@ fn PageLayout() -> Html {
 
     html! {
         <div ref={page} {class} tabindex="-1" onkeydown={shortcuts.onkeydown} onclick={shortcuts.onclick}>
-            if guided {
+            if guided || coding {
                 <GuidedHeader />
             } else {
                 <Button class="skip" text="Skip to the canvas" onclick={skip_to_canvas} />
                 <Header />
             }
-            <aside
-                ref={lesson}
-                class={classes!("lesson", (!guided).then(|| layout.sheet_class(Tab::Lesson)))}
-                aria-label={lang.attr("Lesson")}
-            >
-                if editing { <Editor /> } else if is_design { <DesignSummary /> } else { <Lesson /> }
-            </aside>
+            if shows_code {
+                <CodeWorkspace />
+            } else {
+                <aside
+                    ref={lesson}
+                    class={classes!("lesson", (!guided).then(|| layout.sheet_class(Tab::Lesson)))}
+                    aria-label={lang.attr("Lesson")}
+                >
+                    if editing { <Editor /> } else if is_design { <DesignSummary /> } else { <Lesson /> }
+                </aside>
+            }
             if comparing { <PinnedRun /> }
             <Stage />
             if guided {
                 <Evidence />
+                <CompactTimeline />
+            } else if coding {
+                <StateView />
                 <CompactTimeline />
             } else {
                 if comparing {

@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, ViewAction};
-use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_renderer, use_session_handle};
+use crate::player::{Action, Player, ViewAction};
+use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_renderer, use_selector, use_session_handle};
 use crate::views::ViewKind;
 
 const TABS: [(Tab, &str); 6] = [
@@ -21,6 +21,7 @@ pub fn Tabs() -> Html {
     let lang = use_language();
     let layout = use_layout();
     let session = use_session_handle();
+    let shows_code = use_selector(Player::has_code_panel);
     let renderer = use_renderer();
 
     // A view that was hidden has no size, so it needs a repaint when its tab opens.
@@ -48,7 +49,7 @@ pub fn Tabs() -> Html {
                     )}
                     onclick={show.reform(move |_| tab)}
                 >
-                    { lang.text(name) }
+                    { lang.text(if shows_code && tab == Tab::Lesson { "Code" } else { name }) }
                 </button>
             }
         </div>

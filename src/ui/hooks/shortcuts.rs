@@ -18,7 +18,7 @@ use super::session::use_session_handle;
 use super::stage::{StageHandle, use_stage};
 
 /// Elements that handle all keys themselves.
-const TAKES_ALL_KEYS: &str = "input, select, textarea, .dialog, .menu";
+const TAKES_ALL_KEYS: &str = "input, select, textarea, .dialog, .menu, .code-files";
 
 /// Elements that Space and Enter activate.
 const ACTIVATABLE: &str = "button, summary, a";
@@ -77,7 +77,7 @@ impl Shortcuts {
         if event.default_prevented() {
             return false;
         }
-        if (event.ctrl_key() || event.meta_key()) && !dom::target_matches(event, "input, textarea") {
+        if (event.ctrl_key() || event.meta_key()) && !dom::target_matches(event, "input, textarea, .code-files") {
             let designing = self.session.player().is_designing();
             match key.as_str() {
                 "z" if designing => self.edit(EditCommand::Undo),

@@ -39,7 +39,7 @@ pub fn listen(session: &Session) -> Vec<EventListener> {
 fn on_paste(session: &Session, event: &Event) {
     let clipboard = event.dyn_ref().and_then(ClipboardEvent::clipboard_data);
     let text = clipboard.and_then(|clipboard| clipboard.get_data("text/plain").ok()).unwrap_or_default();
-    if !text.trim().is_empty() && !dom::target_matches(event, "input, textarea") {
+    if !text.trim().is_empty() && !dom::target_matches(event, "input, textarea, .code-pane") {
         event.prevent_default();
         open_flowchart(session, &text);
     }

@@ -7,6 +7,7 @@ use yew::prelude::*;
 use crate::editor::EditCommand;
 use crate::player::{Action, GuideAction, Player};
 use crate::scenario::DEFAULT_SCENARIO;
+use crate::ui::components::code::WorkspaceSwitch;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{Overlay, use_document, use_language, use_overlay, use_selector, use_session_handle};
 use crate::ui::services::remember_mode;
@@ -29,6 +30,7 @@ pub fn GuidedHeader() -> Html {
             <a class="command" href="gallery.html">{ lang.text("All scenarios") }</a>
             <Button id="new" class="command" text="Build your own" onclick={session.callback(Action::Edit(Rc::new(EditCommand::Begin)))} />
             <ModeSwitch />
+            <WorkspaceSwitch />
             <Button id="share" class="share" text="Share" onclick={overlay.open_callback(Overlay::Share)} />
         </header>
     }

@@ -36,13 +36,14 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
     let stage = use_stage();
     let shortcuts = use_shortcuts(|_| None);
     let guided = use_selector(Player::is_guided);
+    let coding = use_selector(Player::is_coding);
     let designing = use_selector(Player::is_designing);
     let read_only = use_document().is_recording();
     let has_verdict = use_selector(|player| player.is_guided() && player.screen().is_some_and(|screen| screen.verdict));
     let has_partition = use_selector(|player| {
         player.is_guided() && player.guided_step().is_some_and(|step| step.has_tool(LessonTool::Partition))
     });
-    let cover = match (guided, has_verdict || has_partition) {
+    let cover = match (guided || coding, has_verdict || has_partition) {
         (false, _) => StageCover::AllControls,
         (true, false) => StageCover::Step,
         (true, true) => StageCover::StepWithBar,
@@ -54,7 +55,7 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
         // In the full app, the page handles shortcuts. An embed handles them only while its stage has the focus.
         <div class={classes!("stage", mode)} onkeydown={embed.then_some(shortcuts.onkeydown)}>
             if guided { <PartitionTool /> }
-            if !embed && !guided { <Toolbar {wiring} {designing} {read_only} /> }
+            if !embed && !guided && !coding { <Toolbar {wiring} {designing} {read_only} /> }
             <StageCanvas {embed} {cover} />
             <NodeButtons />
             <Announcements {embed} />

@@ -20,6 +20,7 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
     let session = use_session();
     let player = session.player();
     let timeline = player.timeline();
+    let can_step = !compact || player.is_coding();
     let (play_symbol, play_label) = if player.playing() { ("❚❚", "Pause") } else { ("▶", "Play") };
 
     html! {
@@ -38,6 +39,8 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                     title="Play backward (<)"
                     onclick={session.callback(Action::PlayBack)}
                 />
+            }
+            if can_step {
                 <Button
                     text="◀|"
                     label="Step back"
@@ -53,7 +56,7 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                 title="Play or pause (space)"
                 onclick={session.callback(Action::Toggle)}
             />
-            if !compact {
+            if can_step {
                 <Button
                     id="step"
                     text="▶|"

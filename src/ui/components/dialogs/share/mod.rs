@@ -101,6 +101,11 @@ fn ShareForm(ShareFormProps { initial, focus }: &ShareFormProps) -> Html {
                     </label>
                 }
             </fieldset>
+            if session.player().has_code() {
+                <p class="shared-code">
+                    { lang.text("Links, embeds and scenario files include your code, as you last ran it. Anyone who has one can read it.") }
+                </p>
+            }
             { match *chosen {
                 Destination::Link => html! { <LinkForm copy_button={focus_if(*initial == Destination::Link)} /> },
                 Destination::OwnSite => html! { <SiteForm {clip} /> },

@@ -92,7 +92,9 @@ async fn build(
 ) -> Result<(), Problem> {
     let mut builder = builder?;
     let mut slice_end = 0.0;
-    while !builder.advance(STEPS_PER_CHECK)? {
+    // One step of a user's program can fill a slice.
+    let steps = if builder.analysis().sides()[1].document().code.is_some() { 1 } else { STEPS_PER_CHECK };
+    while !builder.advance(steps)? {
         if js_sys::Date::now() > slice_end {
             let [a, b] = builder.analysis().sides();
             set_progress

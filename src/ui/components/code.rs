@@ -1,0 +1,101 @@
+//! The code workspace. `static/modules/code` renders it, so that scenarios without code do not download it.
+
+use std::rc::Rc;
+
+use js_sys::Promise;
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::JsFuture;
+use web_sys::Node;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+use crate::player::{Action, CodeAction, CompareAction, Player, assignment_json, workspace_json};
+use crate::scenario::{Code, Document, Tree, schema};
+use crate::ui::hooks::{Tab, use_language, use_layout, use_selector, use_session, use_session_handle};
+use crate::ui::scenarios::{self, OnFailure};
+
+use super::widgets::Button;
+
+type CommandHandler = Closure<dyn Fn(String, String)>;
+
+#[wasm_bindgen]
+extern "C" {
+    #[wasm_bindgen(js_name = faultlineLoadWorkspace)]
+    fn load() -> Promise;
+    #[wasm_bindgen(js_namespace = faultlineWorkspace)]
+    fn show(host: Option<Node>, on_command: &CommandHandler, assignment: Option<String>, model: Option<String>);
+}
+
+#[component]
+pub fn CodeWorkspace() -> Html {
+    use_language();
+    let session = use_session();
+    let layout = use_layout();
+    let host = use_node_ref();
+    let document = session.player().timeline().document().clone();
+    let class = classes!("workspace", (!session.player().is_coding()).then(|| layout.sheet_class(Tab::Lesson)));
+    let on_command = use_memo((), |()| {
+        let session = session.clone();
+        CommandHandler::new(move |name: String, argument: String| {
+            parse_command(&name, argument).into_iter().for_each(|action| session.dispatch(action));
+        })
+    });
+
+    let loaded_for = use_state(String::new);
+    use_effect_with(document.name.clone(), {
+        let loaded_for = loaded_for.setter();
+        move |name: &String| {
+            let name = name.clone();
+            spawn_local(async move {
+                let script = JsFuture::from(load());
+                // A link with edited code lacks the starter code.
+                scenarios::download([&*name], OnFailure::Continue).await;
+                let _ = script.await;
+                loaded_for.set(name);
+            });
+        }
+    });
+
+    let shown = use_mut_ref(|| None::<Rc<Document>>);
+    use_effect({
+        let host = host.clone();
+        move || {
+            let document = session.player().timeline().document().clone();
+            if *loaded_for == document.name && document.code.is_some() {
+                let is_new = shown.replace(Some(document.clone())).is_none_or(|old| !Rc::ptr_eq(&old, &document));
+                let assignment = is_new.then(|| assignment_json(&session.player()));
+                let model = workspace_json(&session.player());
+                show(host.get(), &on_command, assignment, model);
+            }
+        }
+    });
+    html! { <div ref={host} {class} /> }
+}
+
+fn parse_command(name: &str, argument: String) -> Option<Action> {
+    let code = || schema::read::<Code>(&Tree::from_json(&argument).ok()?).ok();
+    Some(Action::Code(match name {
+        "run" => CodeAction::Run(code()?),
+        "check" => CodeAction::Check(code()?),
+        "cancel" => CodeAction::CancelCheck,
+        "skip" => CodeAction::SkipToResult,
+        "restore" => CodeAction::RestoreRun,
+        "evidence" => CodeAction::ShowEvidence(argument.parse().ok()?),
+        "focus" => CodeAction::Focus(true),
+        "compare" => return Some(Action::Compare(CompareAction::Pin)),
+        "deselect" => return Some(Action::Select(None)),
+        "open" => return Some(Action::Open(argument)),
+        _ => return None,
+    }))
+}
+
+/// Switches between the workspace and all controls. Renders nothing unless the scenario has code.
+#[component]
+pub fn WorkspaceSwitch() -> Html {
+    let session = use_session_handle();
+    let is_coding = use_selector(Player::is_coding);
+    let is_offered = use_selector(|player| player.has_code() && player.editor().is_none() && !player.is_guided());
+    let text = if is_coding { "All controls" } else { "Workspace" };
+    let onclick = session.callback(Action::Code(CodeAction::Focus(!is_coding)));
+    html! { if is_offered { <Button id="workspace" class="command" {text} {onclick} /> } }
+}
