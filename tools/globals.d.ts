@@ -11,7 +11,16 @@ interface VideoFileEncoder {
   stop(): Promise<void>;
 }
 
+/** workspace-files.mjs defines it. */
+declare const WORKSPACE_STYLES: string;
+
 interface Window {
+  /** modules/parts.js. */
+  faultlineLoadWorkspace?(): Promise<void>;
+  /** modules/code/main.js. The texts are JSON, and `assignment` is given only when the document changes. */
+  faultlineWorkspace?: {
+    show(host: Element, onCommand: (command: string, argument: string) => void, assignment: string | undefined, model: string): void;
+  };
   /** lang.js. Returns the translation of an English text, if there is one. */
   faultlineSays?(english: string): string | undefined;
   /** progress.js. Updates the gallery's cards. */

@@ -9,13 +9,14 @@ import { addQuickJsFiles } from "./quickjs-files.mjs";
 import { addScenarioFiles, isExerciseFile } from "./scenario-files.mjs";
 import { addSiteFiles } from "./site-files.mjs";
 import { addVersion } from "./version.mjs";
+import { addWorkspaceFiles } from "./workspace-files.mjs";
 
 /** The modules in static/site that become classic scripts, which contain what they import. */
 const BUNDLED = ["boot.js", "poster.js", "embed.js", "video.js", "xz.js"];
 const CATALOGS = "static/lang";
 const MEDIABUNNY = "tools/node_modules/mediabunny";
 /** Files that only other sites, slow connections, crawlers or other builds need, and the service worker itself. */
-const NOT_CACHED = /(^faultline-embed.*|^motion\/.*|\.wasm\.js|card[^/]*\.png|oembed\.json|sitemap\.xml|engines\.json|offline\.js)$/;
+const NOT_CACHED = /(^faultline-embed.*|^workspace\.js.*|^motion\/.*|\.wasm\.js|card[^/]*\.png|oembed\.json|sitemap\.xml|engines\.json|offline\.js)$/;
 const UNREGISTER = 'addEventListener("install", skipWaiting);\naddEventListener("activate", () => registration.unregister());\n';
 
 const bundle = process.env.TRUNK_STAGING_DIR ?? "";
@@ -56,6 +57,7 @@ for (const script of BUNDLED) {
 const { name, version: libraryVersion, repository } = JSON.parse(readFileSync(`${MEDIABUNNY}/package.json`, "utf8"));
 const notice = `video.js contains unmodified parts of ${name} ${libraryVersion}. Source code: ${repository.url}`;
 write("video.js.LICENSE.txt", `${notice}\n\n${readFileSync(`${MEDIABUNNY}/LICENSE`, "utf8")}`);
+addWorkspaceFiles(bundle, release);
 
 if (release) {
   for (const engine of ENGINES) edit(`${engine}.js`, (script) => transformSync(script, { minify: true }).code);

@@ -95,6 +95,9 @@ window.faultlineLoadQuickJs = (math, offersRetry) => {
   return offersRetry ? requirePart(attempt) : attempt();
 };
 
+// For src/ui/components/code.rs.
+window.faultlineLoadWorkspace = () => requireScript("workspace.js", () => window.faultlineWorkspace);
+
 // For the scenario files, and for src/ui/scenarios.rs.
 window.faultlineAddScenario = (name, json) => void scenarios.set(name, json);
 window.faultlineScenario = (name) => scenarios.get(name);

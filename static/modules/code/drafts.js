@@ -1,0 +1,141 @@
+// Keeps the user's code in local storage. Each scenario has three entries:
+//
+//   faultline.code.own.NAME       the user's code
+//   faultline.code.linked.NAME    edits of code that came with a link, which never displace the user's own
+//   faultline.code.earlier.NAME   code that was replaced: by a reset, an import, a deletion or another tab
+
+/** @import { Assignment, Code } from "./model" */
+/** @typedef {{ code: Code, ran: Code, starter?: Code }} Saved `ran` identifies the URL that a reload opens. */
+/** @typedef {{ code: Code, at: number }} Version */
+
+const MAX_EARLIER_VERSIONS = 10;
+/** The gallery's store of finished steps. An exercise has one. */
+const PROGRESS_KEY = "faultline.steps";
+
+/** @type {Map<string, string>} What the browser refused to store. It lasts until the page closes. */
+const unsaved = new Map();
+
+export const hasUnsavedCode = () => [...unsaved.keys()].some((key) => key !== PROGRESS_KEY);
+
+/** @param {string} key */
+function read(key) {
+  try {
+    return JSON.parse(unsaved.get(key) ?? localStorage.getItem(key) ?? "null");
+  } catch {
+    return null;
+  }
+}
+
+/** @type {(key: string, value: unknown) => void} */
+function write(key, value) {
+  const json = JSON.stringify(value);
+  try {
+    localStorage.setItem(key, json);
+    unsaved.delete(key);
+  } catch {
+    unsaved.set(key, json);
+  }
+}
+
+/** @param {Code | undefined} code from storage, which may be damaged */
+const isCode = (code) => typeof code?.files?.[code.main] === "string" && Object.values(code.files).every((text) => typeof text === "string");
+
+/** @type {(a: Code, b: Code | undefined) => boolean} */
+export function isSameCode(a, b) {
+  const paths = Object.keys(a.files);
+  return a.main === b?.main && paths.length === Object.keys(b.files).length && paths.every((path) => a.files[path] === b.files[path]);
+}
+
+/** @param {string} name */
+export const recordSolved = (name) => write(PROGRESS_KEY, { ...read(PROGRESS_KEY), [name]: [0] });
+
+/** The code in the editor. */
+export class Draft {
+  /** @type {Code | undefined} What this tab last read or wrote. Anything else in storage is another's work. */
+  #synced;
+
+  /** @param {Assignment} assignment */
+  constructor({ name, code, starter, isUntouched }) {
+    this.name = name;
+    const own = this.#load("own");
+    this.starter = starter ?? (own?.starter && isCode(own.starter) ? own.starter : code);
+    this.isBuiltin = Boolean(starter);
+    this.running = code;
+    /** Whether the scenario itself was opened, so that the user's code should run in place of the starter. */
+    this.resumes = isUntouched && isSameCode(code, this.starter);
+    const isOwn = own ? this.resumes || isSameCode(code, own.ran) || isSameCode(code, own.code) : isSameCode(code, this.starter);
+    /** @type {"own" | "linked"} */
+    this.slot = isOwn ? "own" : "linked";
+    const saved = this.#load(this.slot);
+    this.#synced = isOwn || isSameCode(code, saved?.ran) ? saved?.code : undefined;
+    this.code = this.#synced ?? code;
+  }
+
+  /** @returns {Version[]} newest first */
+  earlierVersions() {
+    const versions = read(this.#key("earlier"));
+    return Array.isArray(versions) ? versions.filter((version) => isCode(version?.code)) : [];
+  }
+
+  /**
+   * Saves at once, because the next run may freeze the tab.
+   * @param {Code} code
+   */
+  edit(code) {
+    const stored = this.#load(this.slot)?.code;
+    if (stored && !isSameCode(stored, this.#synced) && !isSameCode(stored, code)) this.#archive(stored);
+    this.code = this.#synced = code;
+    write(this.#key(this.slot), { code, ran: this.running, starter: this.isBuiltin ? undefined : this.starter });
+  }
+
+  /**
+   * Like `edit`, but keeps the present code as an earlier version.
+   * @param {Code} code
+   */
+  replace(code) {
+    if (!isSameCode(code, this.code)) this.#archive(this.code);
+    this.edit(code);
+  }
+
+  /** @param {Code} code */
+  setRunning(code) {
+    this.running = code;
+    this.edit(this.code);
+  }
+
+  /** Leaves a link's code for the user's own. */
+  openOwn() {
+    const edits = this.#load("linked")?.code;
+    if (edits && isSameCode(edits, this.code)) this.#archive(edits);
+    this.slot = "own";
+    this.code = this.#synced = this.#load("own")?.code ?? this.starter;
+  }
+
+  /** Makes a link's code the user's own, which becomes an earlier version. */
+  adopt() {
+    this.slot = "own";
+    this.#synced = undefined;
+    this.edit(this.code);
+  }
+
+  /** @param {string} entry */
+  #key(entry) {
+    return `faultline.code.${entry}.${this.name}`;
+  }
+
+  /**
+   * @param {"own" | "linked"} slot
+   * @returns {Saved | undefined}
+   */
+  #load(slot) {
+    const saved = read(this.#key(slot));
+    return isCode(saved?.code) && isCode(saved.ran) ? saved : undefined;
+  }
+
+  /** @param {Code} code */
+  #archive(code) {
+    if (isSameCode(code, this.starter)) return;
+    const others = this.earlierVersions().filter((version) => !isSameCode(version.code, code));
+    write(this.#key("earlier"), [{ code, at: Date.now() }, ...others].slice(0, MAX_EARLIER_VERSIONS));
+  }
+}
