@@ -5,7 +5,10 @@ use crate::sim::{CompactSort, RecordId, Time};
 use crate::timeline::{RecordFinder, Timeline};
 use crate::trace::causal_graph;
 
-use super::properties::{MAX_CAUSE_DEPTH, MAX_EVIDENCE};
+use super::properties::MAX_CAUSE_DEPTH;
+
+/// The number of evidence records that are looked up, from the last. Each may need a replay from a snapshot.
+const MAX_RECORDS: usize = 32;
 
 pub struct Evidence {
     /// The record in which the message was sent.
@@ -20,7 +23,7 @@ pub fn evidence(timeline: &Timeline, violation: &Violation) -> Vec<Evidence> {
     let mut finder = RecordFinder::new(timeline);
     let mut messages: Vec<Evidence> = Vec::new();
     // The replay to a later record passes the earlier ones.
-    let mut ids: Vec<u64> = violation.evidence.iter().take(MAX_EVIDENCE).map(|id| id.0).collect();
+    let mut ids: Vec<u64> = violation.evidence.iter().rev().take(MAX_RECORDS).map(|id| id.0).collect();
     ids.compact_sort();
     for message in ids.into_iter().rev().filter_map(|id| message_behind(RecordId(id), &mut finder)) {
         if let Err(index) = messages.binary_search_by_key(&message.sent.id, |other| other.sent.id) {
@@ -40,8 +43,8 @@ fn message_behind(mut id: RecordId, finder: &mut RecordFinder) -> Option<Evidenc
         }
         match record.what {
             RecordKind::Lost { .. } => lost_at = Some(record.at),
-            // The message that happened to set a timer does not explain what the timer did.
-            RecordKind::Timer { .. } | RecordKind::Crashed { .. } => return None,
+            // The message before a timer or an event may belong to another operation.
+            RecordKind::Timer { .. } | RecordKind::Fact(_) | RecordKind::Crashed { .. } => return None,
             _ => {}
         }
         id = causal_graph::cause(&record);

@@ -10,7 +10,7 @@ use crate::trace::{Log, causal_graph, describe_record};
 /// The number of violations listed per property. The rest are counted.
 pub const MAX_LISTED_VIOLATIONS: usize = 12;
 /// The number of evidence records listed per violation.
-pub(super) const MAX_EVIDENCE: usize = 8;
+const MAX_EVIDENCE: usize = 8;
 /// The number of causal steps searched for the message behind a record.
 pub(super) const MAX_CAUSE_DEPTH: usize = 6;
 
