@@ -13,7 +13,7 @@ export PATH := $(shell $(SETUP) where path):$(PATH)
 # Without a terminal, Cargo would print a line per crate.
 export CARGO_TERM_QUIET ?= $(shell [ -t 2 ] && echo false || echo true)
 
-.PHONY: help serve page build release test test-long check check-js check-api accept-api firefox fuzz bench seeks painting comparing guided loading embeds \
+.PHONY: help serve page build release test test-long check check-js check-api accept-api firefox fuzz bench seeks painting comparing coding guided loading embeds \
 	peers validation protocols shot words screens heap bundle clean
 
 help:
@@ -36,7 +36,7 @@ help:
 	@echo '  make words       list the English strings that have no translation (SPEAK=zh-Hans; ALL=yes lists all)'
 	@echo
 	@echo 'Measure'
-	@echo '  make bench       run the benchmarks (ONLY=seeks, painting, comparing, guided, loading or embeds runs one of them;'
+	@echo '  make bench       run the benchmarks (ONLY=seeks, painting, comparing, coding, guided, loading or embeds runs one of them;'
 	@echo '                   BESIDE=DIR compares seeks and loading with another bundle)'
 	@echo '  make peers       compare the engine with other simulators'
 	@echo '  make heap        measure memory over a long run (HOURS=1 SEEKS=1000)'
@@ -99,7 +99,7 @@ fuzz:
 	cargo test --test native fuzz -- --nocapture
 
 # These have no counterpart in benches/engine.rs.
-BROWSER_ONLY := painting comparing guided loading embeds
+BROWSER_ONLY := painting comparing coding guided loading embeds
 bench:
 ifeq ($(filter $(BROWSER_ONLY),$(ONLY)),)
 	@$(SETUP) wasm bindgen
@@ -108,7 +108,7 @@ ifeq ($(filter $(BROWSER_ONLY),$(ONLY)),)
 endif
 ifeq ($(ONLY),)
 	cargo bench --bench memory
-	@$(MAKE) --no-print-directory -j1 peers seeks painting comparing guided loading
+	@$(MAKE) --no-print-directory -j1 peers seeks painting comparing coding guided loading
 else ifneq ($(filter seeks $(BROWSER_ONLY),$(ONLY)),)
 	@$(MAKE) --no-print-directory $(ONLY)
 endif
@@ -116,7 +116,7 @@ endif
 seeks loading: bundle
 	@node tools/$@.mjs '$(BUNDLE)' $(BESIDE)
 
-painting comparing guided embeds: bundle
+painting comparing coding guided embeds: bundle
 	@FAULTLINE_DIST='$(BUNDLE)' node tools/$@.mjs
 
 # A separate package, so that nothing else compiles other simulators. Cargo must run in its folder to read its .cargo/.

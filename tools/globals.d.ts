@@ -11,6 +11,9 @@ interface VideoFileEncoder {
   stop(): Promise<void>;
 }
 
+/** The exports of the wasm. */
+declare const wasm_bindgen: { figure(command: string, argument: string): string };
+
 /** workspace-files.mjs defines it. */
 declare const WORKSPACE_STYLES: string;
 
