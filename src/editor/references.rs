@@ -52,6 +52,7 @@ impl Reference {
     /// Returns what the string at a path refers to. The path has no list indices.
     pub fn at_path(key_path: &str) -> Reference {
         match path::last_two_keys(key_path) {
+            _ if key_path.starts_with("code.") => Reference::Unrelated,
             ("groups", "kind") => Reference::Kind,
             ("links", "between") | (_, "group") | ("screen", "hidden" | "collapsed") => Reference::Group,
             (_, "between" | "node" | "targets" | "sides") => Reference::Node,
