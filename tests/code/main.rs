@@ -5,6 +5,8 @@
 #[expect(dead_code, reason = "the other test targets use the rest")]
 #[path = "../shared/binary.rs"]
 mod binary;
+#[path = "../shared/length.rs"]
+mod length;
 
 mod command;
 

@@ -2,13 +2,14 @@ const node = require("faultline/node");
 
 // Each node runs its own copy of this program.
 let count = 0;
-const issued = new Set();
+/** @type {unknown[]} */
+const issued = [];
 
 node.on("generate", (request) => {
   count += 1;
   const id = count;
-  issued.add(id);
+  issued.push(id);
   node.reply(request, { type: "generate_ok", id });
 });
 
-node.show(() => ({ count, issued: [...issued] }));
+node.show(() => ({ issued }));
