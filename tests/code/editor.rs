@@ -64,9 +64,9 @@ fn rows(list: &Value) -> std::slice::Iter<'_, Value> {
 fn the_console_is_bounded_and_follows_the_cursor_across_a_crash() {
     let mut player = open_exercise();
     player.dispatch(Action::Code(CodeAction::Run(program(TICKER))));
-    for (ms, command) in [(25, "kill"), (40, "restart")] {
+    for (ms, command) in [(25, "kill n1"), (40, "restart n1")] {
         seek(&mut player, ms);
-        player.run_command(command, "n1", "").unwrap();
+        player.run_command("act", command, "").unwrap();
     }
     let early = seek(&mut player, 55)["console"].clone();
     let texts: Vec<_> = rows(&early).filter(|row| row["label"] == "n1").map(|row| &row["text"]).collect();
@@ -136,7 +136,7 @@ fn a_pass_applies_only_to_the_checked_code_and_scenario() {
 #[test]
 fn code_that_fits_in_no_document_is_refused() {
     let mut player = open_exercise();
-    player.dispatch(Action::Code(CodeAction::Check(program(&" ".repeat(MAX_DOCUMENT_BYTES)))));
+    player.dispatch(Action::Code(CodeAction::RunToEnd(program(&" ".repeat(MAX_DOCUMENT_BYTES)))));
     assert!(player.notices()[0].told.contains(&MAX_DOCUMENT_BYTES.to_string()));
     assert_eq!(player.timeline().document().code, Some(starter()));
 }

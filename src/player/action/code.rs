@@ -13,8 +13,8 @@ pub enum CodeAction {
     /// Checks this code on many seeds, and opens the first failure after shrinking it.
     Check(Code),
     CancelCheck,
-    /// Goes to the end of the run.
-    SkipToResult,
+    /// Goes to the end of this code's run.
+    RunToEnd(Code),
     /// Plays the current code with the scenario's own seed and scheduled events.
     RestoreRun,
     /// Goes to the message with this index in the evidence of the first violation, and selects it.

@@ -18,7 +18,7 @@ impl Player {
     }
 
     pub(super) fn pacer(&self) -> Pacer {
-        let is_animated = self.playing() && !self.seeker.is_seeking() && !self.search.is_running();
+        let is_animated = self.playing() && !self.late() && !self.seeker.is_seeking() && !self.search.is_running();
         Pacer::new(self.clock.filter(|_| self.has_code()), is_animated)
     }
 
@@ -66,12 +66,16 @@ impl Player {
             }
             CodeAction::Run(code) => _ = self.run_code(code),
             CodeAction::Check(code) => {
-                if self.timeline.document().code.as_ref() == Some(&code) || self.run_code(code) {
+                if self.run_if_edited(code) {
                     self.start_check();
                 }
             }
             CodeAction::CancelCheck => self.workspace.check = CheckState::Idle,
-            CodeAction::SkipToResult => self.pause_at(Time(self.timeline.document().length.0)),
+            CodeAction::RunToEnd(code) => {
+                if self.run_if_edited(code) {
+                    self.pause_at(Time(self.timeline.document().length.0));
+                }
+            }
             CodeAction::RestoreRun => {
                 let document = self.original_document();
                 self.workspace.original = None;
@@ -91,6 +95,10 @@ impl Player {
     fn pause_at(&mut self, at: Time) {
         self.playback.stop(&mut self.timeline);
         self.seek(at);
+    }
+
+    fn run_if_edited(&mut self, code: Code) -> bool {
+        self.timeline.document().code.as_ref() == Some(&code) || self.run_code(code)
     }
 
     /// Returns whether the code is valid. Otherwise a notice says why not, and the run stays.

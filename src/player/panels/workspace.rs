@@ -11,6 +11,7 @@ use crate::model::{Event, Glyph, Record, RecordKind, Verdict, World, find_kind};
 use crate::player::Player;
 use crate::player::parts::{CheckState, Failure, seed_count};
 use crate::player::queries::evidence::Evidence;
+use crate::player::text::translated;
 use crate::scenario::{CheckRule, Run};
 use crate::scene::Target;
 use crate::sim::format_time;
@@ -66,8 +67,9 @@ pub fn workspace_json(player: &Player) -> Option<String> {
     let failure = workspace.result.failure.as_ref();
     let evidence = failure.map_or(&[][..], |failure| failure.evidence(timeline));
     let is_variant = workspace.original.is_some() || timeline.seed() != document.seed || !timeline.actions().is_empty();
+    let is_over = timeline.now().0 >= document.length.0;
     let model = WorkspaceModel {
-        goals: goals(workspace.result.run(timeline)),
+        goals: goals(workspace.result.run(timeline), is_over),
         figures: figures(world),
         console: console.lines.iter(0).map(|record| console_line(record, world)).collect(),
         error: console.first_error.as_ref().map(|record| console_line(record, world)),
@@ -78,7 +80,7 @@ pub fn workspace_json(player: &Player) -> Option<String> {
         passed: if let CheckState::Running(check) = &workspace.check { check.passed() } else { 0 },
         seeds: seed_count(document),
         variant: is_variant.then(|| format!("{:x}", timeline.seed())),
-        is_over: timeline.now().0 >= document.length.0,
+        is_over,
         can_compare: workspace.previous.is_some() && player.pinned().is_none(),
     };
     serde_json::to_string(&model).ok()
@@ -106,9 +108,10 @@ pub(crate) fn assignment_json(player: &Player) -> String {
     Tree::Fields(fields.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))).collect()).json()
 }
 
-fn goals(run: &Run) -> Vec<Row> {
+fn goals(run: &Run, is_over: bool) -> Vec<Row> {
     let goal = |(rule, verdict): (&CheckRule, Verdict)| {
         let kind = match verdict {
+            Verdict::Holds if !is_over && run.was_triggered(rule.name()) == Some(false) => "pending",
             Verdict::Holds => "holds",
             Verdict::Violated => "violated",
             _ if verdict.is_pending() => "pending",
@@ -151,7 +154,8 @@ fn selection(player: &Player) -> Option<Row> {
     };
     let logged = log.get(id).and_then(|sent| sent.what.as_send().map(|(to, message, _)| (sent.node, to, message)));
     let (from, to, message) = logged.or(world.flight(id).map(|flight| (flight.from, flight.to, &flight.message)))?;
-    let label = format!("{} → {}, {}", world.name(from), world.name(to), message_state(log, world, id, to).0);
+    let label =
+        format!("{} → {}, {}", world.name(from), world.name(to), translated(&message_state(log, world, id, to).0));
     let body = message.fields().into_iter().find(|(name, _)| *name == "body");
     let text = body.map_or_else(|| message.summary(), |(_, body)| body);
     Some(Row::new("message", &label, &world.expand_names(&text)).located(message.sent_at()))

@@ -42,7 +42,7 @@ impl Playback {
     }
 
     pub fn is_lagging(&self) -> bool {
-        self.lagging
+        self.lagging && self.playing
     }
 
     pub fn speed(&self) -> f64 {

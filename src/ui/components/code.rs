@@ -78,7 +78,7 @@ fn parse_command(name: &str, argument: String) -> Option<Action> {
         "run" => CodeAction::Run(code()?),
         "check" => CodeAction::Check(code()?),
         "cancel" => CodeAction::CancelCheck,
-        "skip" => CodeAction::SkipToResult,
+        "skip" => CodeAction::RunToEnd(code()?),
         "restore" => CodeAction::RestoreRun,
         "evidence" => CodeAction::ShowEvidence(argument.parse().ok()?),
         "focus" => CodeAction::Focus(true),

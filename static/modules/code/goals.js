@@ -20,7 +20,7 @@ export function goalsPanel() {
   function update({ goals, figures, isOver }) {
     render(heading, isOver, () => [tr(isOver ? "Goals" : "Goals so far")]);
     render(list, goals, () => goals.map(goalItem));
-    render(measured, figures, () => figures.flatMap(({ label, text }) => [element("dt", {}, tr(label)), element("dd", {}, text)]));
+    render(measured, figures, () => figures.map(({ label, text }) => element("div", {}, element("dt", {}, tr(label)), element("dd", {}, text))));
   }
 
   return { element: element("section", { className: "code-goals", ariaLabel: tr("Goals"), tabIndex: 0 }, heading, list, measured), update };

@@ -28,8 +28,8 @@ export function resultPanel({ next }, send, reveal) {
 
   /** @type {(row: Row, index: number) => HTMLElement} */
   function evidenceButton({ kind, time, label, text }, index) {
-    const properties = { onclick: () => send("evidence", String(index)), title: tr("Go to this message") };
-    return element("button", properties, kind === "lost" && element("b", {}, tr("Lost:"), " "), `${text} `, element("small", {}, `${label}, ${time} s`));
+    const properties = { onclick: () => send("evidence", String(index)), title: tr("Go to this message, sent at {time} s", { time }) };
+    return element("button", properties, kind === "lost" && element("b", {}, tr("Lost:"), " "), `${text} `, element("small", {}, label));
   }
 
   /** @type {(failure: Row, model: Model) => HTMLElement} */

@@ -19,6 +19,8 @@ export class Workspace {
   #sheetTabs = element("nav", { className: "code-sheets" });
   #language = document.documentElement.lang;
   #isRecorded = false;
+  /** False during the first run of the starter code, whose failure must not hide the task. */
+  #awaitsResult;
   #draft;
   #send;
   #model;
@@ -33,6 +35,7 @@ export class Workspace {
     this.#draft = new Draft(assignment);
     this.#send = send;
     this.#model = model;
+    this.#awaitsResult = !assignment.isUntouched;
     this.files = new Files(this.#draft, { onChange: () => this.#renderCode(), run: () => this.run() });
     const reveal = (/** @type {Row} */ row) => {
       this.#showSheet("code");
@@ -42,7 +45,7 @@ export class Workspace {
     const pane = element("section", { className: "code-pane", ariaLabel: tr("Code"), tabIndex: -1 }, taskPanel(assignment), this.files.element, this.#actions);
     const [result, goals, output] = this.#panels.map((panel) => panel.element);
     this.element = element("div", { className: "code-panels" }, this.#sheetTabs, pane, element("div", { className: "code-verdicts" }, result, goals), output);
-    this.#showSheet(model.failure ? "result" : "code");
+    this.#showSheet(model.failure && this.#awaitsResult ? "result" : "code");
     if (this.#draft.resumes && this.#isEdited()) queueMicrotask(() => this.run());
   }
 
@@ -60,8 +63,9 @@ export class Workspace {
 
   /** @param {Model} model */
   update(model) {
+    const hasJustFailed = model.failure && !this.#model.failure;
     // An error is shown at its line.
-    if (model.failure && !this.#model.failure && !model.error?.file && !this.#isEdited()) this.#showSheet("result");
+    if (hasJustFailed && this.#awaitsResult && !model.error?.file && !this.#isEdited()) this.#showSheet("result");
     this.#model = model;
     this.#panels.forEach((panel) => panel.update(model));
     this.#renderCode();
@@ -72,12 +76,12 @@ export class Workspace {
   }
 
   run() {
+    this.#awaitsResult = true;
     this.#send("run", JSON.stringify(this.#draft.code));
   }
 
   runToEnd() {
-    if (this.#isEdited()) this.run();
-    this.#send("skip");
+    this.#send("skip", JSON.stringify(this.#draft.code));
     this.#showSheet("result");
   }
 
