@@ -1,7 +1,9 @@
 // Measures the code workspace at 1440×900: the time from an edit to a running cluster, and the speed, the seeks and the
-// memory of a broadcast on 25 nodes at 100 operations per second. Every value is forwarded and acknowledged on its own.
+// memory of a broadcast on 25 nodes at 100 operations per second.
+// The program sends batches, unless the argument names another.
 //
 //   make bench ONLY=coding
+//   node tools/coding.mjs tests/code/course/write-broadcast-partitions/reference.js
 
 /* global wasm_bindgen */
 
@@ -12,10 +14,11 @@ import { serve } from "./server.mjs";
 const EDITS = 9;
 const SEEKS = 41;
 const LOAD_SECONDS = 20;
-const PROGRAM = readFileSync(new URL("../tests/code/course/write-broadcast-partitions/reference.js", import.meta.url), "utf8");
+const PROGRAM = readFileSync(process.argv[2] ?? new URL("../tests/code/course/write-efficient-broadcast/reference.js", import.meta.url), "utf8");
 const BROADCAST = {
   name: "large-broadcast",
   title: "Large broadcast",
+  summary: "A broadcast on 25 nodes.",
   duration: "36s",
   layout: "ring",
   groups: [
@@ -53,12 +56,34 @@ async function timeSeek(ms) {
   return performance.now() - start;
 }
 
+/** In the page, before it loads: notes each wasm memory whose buffer is read, without keeping it alive. */
+function watchMemories() {
+  const { prototype } = WebAssembly.Memory;
+  const getBuffer = Object.getOwnPropertyDescriptor(prototype, "buffer")?.get;
+  const seen = new WeakSet();
+  /** @type {WeakRef<WebAssembly.Memory>[]} */
+  const all = [];
+  Object.defineProperty(prototype, "buffer", {
+    get() {
+      if (!seen.has(this)) {
+        seen.add(this);
+        all.push(new WeakRef(this));
+      }
+      return getBuffer?.call(this);
+    },
+  });
+  const wasmMegabytes = () => all.flatMap((memory) => memory.deref() ?? []).map(({ buffer }) => buffer.byteLength / 1e6);
+  Object.assign(window, { wasmMegabytes });
+}
+
 /** @param {number[]} times */
 const summary = (times) => `median ${times.toSorted((a, b) => a - b)[times.length >> 1].toFixed(0)} ms, max ${Math.max(...times).toFixed(0)} ms`;
 
 const [host, browser] = [await serve({ root: DIST }), await launch()];
-const { page } = await visit(browser, `${host.url}/#1.write-broadcast-partitions`, { width: 1440, height: 900 });
+const { page } = await visit(browser, "about:blank", { width: 1440, height: 900 });
 page.setDefaultTimeout(600_000);
+await page.addInitScript(watchMemories);
+await page.goto(`${host.url}/#1.write-broadcast-partitions`);
 
 async function timeEdits() {
   const times = [];
@@ -69,14 +94,10 @@ async function timeEdits() {
   return summary(times);
 }
 
-/** Returns the sizes of the page's live wasm memories in MB, largest first. */
+/** Returns the sizes of the page's live wasm memories in MB. */
 async function memories() {
-  const session = await page.context().newCDPSession(page);
-  const { result: prototype } = await session.send("Runtime.evaluate", { expression: "WebAssembly.Memory.prototype" });
-  const { objects } = await session.send("Runtime.queryObjects", { prototypeObjectId: prototype.objectId });
-  const functionDeclaration = "function () { return this.map((memory) => memory.buffer.byteLength / 1e6).sort((a, b) => b - a); }";
-  const { result } = await session.send("Runtime.callFunctionOn", { objectId: objects.objectId, functionDeclaration, returnByValue: true });
-  return /** @type {number[]} */ (result.value);
+  await (await page.context().newCDPSession(page)).send("HeapProfiler.collectGarbage");
+  return /** @type {number[]} */ (await page.evaluate("wasmMegabytes()"));
 }
 
 console.log(`| Measure | Result |\n|---|---:|\n| Edit to running cluster, 5 nodes | ${await timeEdits()} |`);
@@ -85,7 +106,7 @@ await page.locator(".stage canvas").evaluate((/** @type {Element} */ canvas, /**
   dataTransfer.items.add(new File([json], "broadcast.json"));
   canvas.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
 }, JSON.stringify(BROADCAST));
-await page.locator(".cm-content", { hasText: "gossip_ok" }).waitFor();
+await page.getByText(BROADCAST.summary).waitFor();
 console.log(`| Edit to running cluster, 25 nodes | ${await timeEdits()} |`);
 
 await page.locator("#play[aria-label=Pause]").click();
@@ -99,7 +120,7 @@ await page.getByText("All goals hold in this run.").waitFor();
 const seeks = [];
 for (let left = SEEKS; left > 0; left--) seeks.push(await page.evaluate(timeSeek, Math.round((LOAD_SECONDS * 1000 * left) / SEEKS)));
 console.log(`| Seek back | ${summary(seeks)} |`);
-const [largest, ...others] = await memories();
+const [largest, ...others] = (await memories()).sort((a, b) => b - a);
 const rest = others.reduce((sum, size) => sum + size, 0);
 console.log(`| Wasm memory | ${largest.toFixed(0)} MB in the largest instance, ${rest.toFixed(0)} MB in ${others.length} others |`);
 await browser.close();

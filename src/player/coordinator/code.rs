@@ -167,6 +167,8 @@ impl Player {
             None => return true,
             Some(SeedOutcome::Passed) => {
                 let solves_builtin = self.timeline.settings().is_empty() && self.matching_builtin().is_some();
+                // The goals beside the verdict would otherwise still be pending.
+                self.pause_at(Time(self.timeline.document().length.0));
                 CheckState::Passed { solves_builtin }
             }
             Some(SeedOutcome::Inconclusive { seed, reason }) => {

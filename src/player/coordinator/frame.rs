@@ -77,6 +77,10 @@ impl Player {
             self.advance_lesson(seconds);
             changed = true;
         }
+        // Code can fail in its very first frame. The panels are updated when an animation ends, so that needs a second.
+        if !self.playing() && self.is_coding() {
+            return true;
+        }
         let running = self.playing() && (self.timeline.next_at().is_some() || self.continue_idle());
         running || (changed && self.playing() && self.viewport.is_animating())
     }

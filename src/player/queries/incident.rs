@@ -34,6 +34,10 @@ pub fn fault_times(sides: [&Timeline; 2]) -> Vec<Time> {
 /// Returns the whole second by which everything scheduled has happened and the run has had time to recover. An
 /// architecture runs for at least its duration, because its incident can be a traffic spike or a growing backlog.
 pub fn planned_end(timeline: &Timeline) -> Time {
+    // A workload's verdicts come at the end of the scenario.
+    if timeline.document().code.is_some() {
+        return Time(timeline.document().length.0);
+    }
     let document = timeline.document();
     let events = document.cues.iter().filter_map(|event| event.at);
     let load_steps = document.load.iter().flat_map(|load| &load.steps).map(|step| step.at);

@@ -113,7 +113,7 @@ export class Workspace {
   #showSheet(shown) {
     this.element.dataset.sheet = shown;
     render(this.#sheetTabs, shown, () =>
-      Object.entries(SHEETS).map(([sheet, title]) => button(tr(title), () => this.#showSheet(sheet), { ariaPressed: String(sheet === shown) })),
+      Object.entries(SHEETS).map(([sheet, title]) => button(tr(title), () => this.#showSheet(sheet), { value: sheet, ariaPressed: String(sheet === shown) })),
     );
   }
 }
