@@ -79,6 +79,8 @@ test("a failed seed leads to the sending line, and the fix runs under the same f
 
 test("on a phone, an error is shown at its line, and a pass leads to the next exercise", async (t) => {
   const page = await stage.open(t, ECHO, { width: 390, height: 844, theme: "dark" });
+  // The frame loop is asleep, so the error occurs in its first frame.
+  await page.locator("#play[aria-label=Play]").waitFor();
   await run(page, "console.error('<i>text</i>');\nmissing();");
   await shows(page, ".error-line", "missing();");
   await shows(page, ".error-note", "ReferenceError");

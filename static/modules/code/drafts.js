@@ -5,7 +5,7 @@
 //   faultline.code.earlier.NAME   code that was replaced: by a reset, an import, a deletion or another tab
 
 /** @import { Assignment, Code } from "./model" */
-/** @typedef {{ code: Code, ran: Code, starter?: Code }} Saved `ran` identifies the URL that a reload opens. */
+/** @typedef {{ code: Code, ran: Code[], starter?: Code }} Saved `ran` is the code that a reload may open. */
 /** @typedef {{ code: Code, at: number }} Version */
 
 const MAX_EARLIER_VERSIONS = 10;
@@ -53,6 +53,8 @@ export const recordSolved = (name) => write(PROGRESS_KEY, { ...read(PROGRESS_KEY
 export class Draft {
   /** @type {Code | undefined} What this tab last read or wrote. Anything else in storage is another's work. */
   #synced;
+  /** @type {Code | undefined} The code that was last sent to the player, which confirms it later or refuses it. */
+  #submitted;
 
   /** @param {Assignment} assignment */
   constructor({ name, code, starter, isUntouched }) {
@@ -63,11 +65,12 @@ export class Draft {
     this.running = code;
     /** Whether the scenario itself was opened, so that the user's code should run in place of the starter. */
     this.resumes = isUntouched && isSameCode(code, this.starter);
-    const isOwn = own ? this.resumes || isSameCode(code, own.ran) || isSameCode(code, own.code) : isSameCode(code, this.starter);
+    const hasRun = (/** @type {Saved | undefined} */ saved) => saved?.ran.some((other) => isSameCode(code, other));
+    const isOwn = own ? this.resumes || hasRun(own) || isSameCode(code, own.code) : isSameCode(code, this.starter);
     /** @type {"own" | "linked"} */
     this.slot = isOwn ? "own" : "linked";
     const saved = this.#load(this.slot);
-    this.#synced = isOwn || isSameCode(code, saved?.ran) ? saved?.code : undefined;
+    this.#synced = isOwn || hasRun(saved) ? saved?.code : undefined;
     this.code = this.#synced ?? code;
   }
 
@@ -85,7 +88,8 @@ export class Draft {
     const stored = this.#load(this.slot)?.code;
     if (stored && !isSameCode(stored, this.#synced) && !isSameCode(stored, code)) this.#archive(stored);
     this.code = this.#synced = code;
-    write(this.#key(this.slot), { code, ran: this.running, starter: this.isBuiltin ? undefined : this.starter });
+    const ran = [this.running, this.#submitted].filter(Boolean);
+    write(this.#key(this.slot), { code, ran, starter: this.isBuiltin ? undefined : this.starter });
   }
 
   /**
@@ -97,10 +101,25 @@ export class Draft {
     this.edit(code);
   }
 
-  /** @param {Code} code */
-  setRunning(code) {
-    this.running = code;
+  /** Returns the code as JSON for the player. */
+  submit() {
+    if (!isSameCode(this.code, this.running)) {
+      this.#submitted = this.code;
+      this.edit(this.code);
+    }
+    return JSON.stringify(this.code);
+  }
+
+  /**
+   * Notes the code that the player runs, unless it is not this draft's. The user may have typed since submitting it.
+   * @param {Code} code
+   */
+  follow(code) {
+    if (isSameCode(code, this.running)) return true;
+    if (!isSameCode(code, this.#submitted)) return false;
+    [this.running, this.#submitted] = [code, undefined];
     this.edit(this.code);
+    return true;
   }
 
   /** Leaves a link's code for the user's own. */
@@ -129,7 +148,7 @@ export class Draft {
    */
   #load(slot) {
     const saved = read(this.#key(slot));
-    return isCode(saved?.code) && isCode(saved.ran) ? saved : undefined;
+    return isCode(saved?.code) && Array.isArray(saved.ran) && saved.ran.every(isCode) ? saved : undefined;
   }
 
   /** @param {Code} code */

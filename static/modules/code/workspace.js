@@ -54,11 +54,7 @@ export class Workspace {
    * @param {Assignment} assignment
    */
   follow({ name, code }) {
-    if (name !== this.#draft.name || this.#language !== document.documentElement.lang) return false;
-    if (isSameCode(code, this.#draft.running)) return true;
-    if (!isSameCode(code, this.#draft.code)) return false;
-    this.#draft.setRunning(code);
-    return true;
+    return name === this.#draft.name && this.#language === document.documentElement.lang && this.#draft.follow(code);
   }
 
   /** @param {Model} model */
@@ -77,17 +73,17 @@ export class Workspace {
 
   run() {
     this.#awaitsResult = true;
-    this.#send("run", JSON.stringify(this.#draft.code));
+    this.#send("run", this.#draft.submit());
   }
 
   runToEnd() {
-    this.#send("skip", JSON.stringify(this.#draft.code));
+    this.#send("skip", this.#draft.submit());
     this.#showSheet("result");
   }
 
   #check() {
     this.#send("focus");
-    this.#send("check", JSON.stringify(this.#draft.code));
+    this.#send("check", this.#draft.submit());
     this.#showSheet("result");
   }
 
