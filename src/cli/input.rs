@@ -147,8 +147,7 @@ fn with_group_fields(document: &Document, settings: &[&(String, Value)]) -> Resu
     let overrides: toml::Table = overrides.collect::<Result<_, CliError>>()?;
     let base: toml::Table =
         serde_json::from_str(&schema::json(document)).map_err(|error| to_error(error.to_string()))?;
-    let text =
-        override_fields(base, &overrides).map_err(|error| to_error(error.trim_start_matches("set: ").to_owned()))?;
+    let text = override_fields(base, &overrides).map_err(to_error)?;
     Document::from_toml(&text).map_err(|problems| CliError::Messages(problems.iter().map(Problem::to_string).collect()))
 }
 

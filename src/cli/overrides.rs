@@ -16,6 +16,7 @@ const LINK_KEYS: &[&str] = &["back", "detour"];
 /// `group to group.field` for the links between two groups, named in the document's order.
 pub fn override_toml(base: &str, overrides: &Table) -> Result<String, String> {
     override_fields(toml::from_str(base).map_err(|error| error.to_string())?, overrides)
+        .map_err(|error| format!("set: {error}"))
 }
 
 /// Like [`override_toml`], for a parsed document.
@@ -72,7 +73,7 @@ pub fn override_fields(mut document: Table, overrides: &Table) -> Result<String,
         }
         if !is_found {
             let kind = if list == "links" { "link" } else { "group" };
-            return Err(format!("set: there is no {kind} \"{group}\""));
+            return Err(format!("there is no {kind} \"{group}\""));
         }
     }
     toml::to_string(&document).map_err(|error| error.to_string())
