@@ -73,6 +73,18 @@ impl Timeline {
         }
     }
 
+    /// Returns the undo of a design's last action before the cursor, for actions that came without a history, as from a link.
+    pub(super) fn without_last_action(&self) -> Option<Revision> {
+        let description = self.describe_undo().filter(|_| self.document.is_design())?;
+        let mut schedule = FaultSchedule::new(self.actions(), &self.run.world);
+        for index in (self.branch().group_start(self.next_action.checked_sub(1)?)..self.next_action).rev() {
+            if schedule.remove(index).is_none() {
+                schedule.actions.remove(index);
+            }
+        }
+        Some(Revision { description, actions: Rc::new(schedule.actions) })
+    }
+
     fn record(&mut self, revision: Revision) {
         self.redo_stack.clear();
         self.revisions.redo.clear();

@@ -75,7 +75,7 @@ impl Timeline {
     /// Switches to a branch without the last action before the cursor, keeping the old branch. Returns the cursor to
     /// pass to [`Timeline::continue_seek`], or `None` if there is nothing to undo.
     pub fn undo(&mut self) -> Option<Cursor> {
-        if let Some(revision) = self.revisions.undo.pop() {
+        if let Some(revision) = self.revisions.undo.pop().or_else(|| self.without_last_action()) {
             let (cursor, reverse) = self.restore_revision(revision);
             self.revisions.redo.push(reverse);
             return Some(cursor);

@@ -183,7 +183,12 @@ impl Player {
                 self.seek_unclamped(at);
             }
             Command::Perform(sim_actions) => {
-                sim_actions.into_iter().try_for_each(|sim_action| self.try_perform(sim_action))?
+                let shares_faults = self.has_shared_faults();
+                let result = sim_actions.into_iter().try_for_each(|sim_action| self.try_perform(sim_action));
+                if shares_faults {
+                    self.share_faults();
+                }
+                result?;
             }
             Command::Show(mut link) => {
                 let playing = self.playing();
@@ -442,7 +447,13 @@ impl Player {
 fn changes_actions(action: &Action) -> bool {
     matches!(
         action,
-        Action::Act(_) | Action::Acts(_) | Action::Fault(_) | Action::Undo | Action::Redo | Action::Visit(_)
+        Action::Act(_)
+            | Action::Acts(_)
+            | Action::Fault(_)
+            | Action::Undo
+            | Action::Redo
+            | Action::Visit(_)
+            | Action::Choose(SelectionAction::Paste)
     )
 }
 

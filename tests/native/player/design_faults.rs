@@ -83,6 +83,44 @@ fn a_link_a_restart_and_a_new_seed_keep_the_future_repair() {
 }
 
 #[test]
+fn undo_in_an_opened_link_keeps_the_repair_of_an_earlier_fault() {
+    let mut player = broken();
+    seek(&mut player, at(3));
+    perform(&mut player, slow("api", 5));
+    seek(&mut player, at(4));
+    let mut opened = Player::at_moment(&player.moment()).unwrap();
+    assert_eq!(opened.timeline().actions().len(), 4);
+    perform(&mut opened, Action::Undo);
+    assert_eq!(schedule(opened.timeline()), SLOW_DATABASE);
+    perform(&mut opened, Action::Redo);
+    assert_eq!(opened.timeline().actions(), player.timeline().actions());
+}
+
+#[test]
+fn a_fault_from_a_host_page_applies_to_both_compared_designs() {
+    let mut player = broken();
+    edit(&mut player, EditCommand::Write("groups[2].count".into(), "4".into()));
+    perform(&mut player, Action::Compare(CompareAction::Pin));
+    seek(&mut player, at(3));
+    player.run_command("act", "kill api-1", "").unwrap();
+    assert_eq!(schedule(player.pinned().unwrap()), [SLOW_DATABASE[0], "3s kill api-1", SLOW_DATABASE[1]]);
+}
+
+#[test]
+fn a_starting_replica_is_not_shown_as_down() {
+    let mut player = web_service();
+    edit(&mut player, EditCommand::Write("groups[2].startup".into(), "10s".into()));
+    seek(&mut player, at(1));
+    perform(&mut player, Action::Act(SimAction::Add { what: "api".into(), name: None }));
+    seek(&mut player, at(2));
+    let bars = player.state_view().into_iter().flat_map(|panel| match panel.widget {
+        Widget::Bars(bars) => bars,
+        _ => Vec::new(),
+    });
+    assert_eq!(bars.filter(|bar| bar.label.note == "1 starting").count(), 1);
+}
+
+#[test]
 fn faults_follow_a_rename_and_apply_to_both_compared_designs() {
     let mut player = broken();
     edit(&mut player, EditCommand::Rename("db".into(), "orders".into()));

@@ -116,8 +116,10 @@ pub fn panel(scope: &Scope) -> Panel {
         let is_primary =
             |node: &&Node| node.component::<Database>().is_some_and(|(db, ..)| db.is_some_and(Database::is_primary));
         let primaries = nodes().filter(is_primary).count();
-        let label = match nodes().filter(|node| node.status != Status::Up).count() {
+        let starting = nodes().filter(|node| node.status == Status::Starting).count();
+        let label = match nodes().filter(|node| node.status != Status::Up).count() - starting {
             _ if primaries > 1 => label.note(tr!("split brain: {primaries} primaries"), Hue::Bad),
+            0 if starting > 0 => label.note(tr!("{starting} starting"), Hue::Caution),
             0 if is_blocked => label.note("blocked", Hue::Caution),
             0 => label,
             down => label.note(tr!("{down} down"), Hue::Bad),
