@@ -16,7 +16,7 @@ const LAYERS: &[(&str, &[&[&str]])] = &[
     ("js", &[&["sim"]]),
     ("model", &[MODEL]),
     ("common", &[&["sim", "model"]]),
-    ("systems", &[&["sim", "js", "model", "common", "check"]]),
+    ("systems", &[&["i18n", "sim", "js", "model", "common", "check"]]),
     ("check", &[&["sim", "model", "common"]]),
     ("trace", &[MODEL]),
     ("scenario", &[MODEL, &["trace"]]),

@@ -13,7 +13,10 @@ use crate::model::{KindInfo, System};
 pub(super) const SYSTEM: System = System {
     components: &[(
         71,
-        KindInfo::of::<replica::MerkleReplica>().with_standard_names(names::MERKLE_REPLICA).with_proper_name(),
+        KindInfo::of::<replica::MerkleReplica>()
+            .with_standard_names(names::MERKLE_REPLICA)
+            .with_proper_name()
+            .with_formatted_role::<replica::MerkleReplica>(),
     )],
     view: state::VIEW,
     ..System::EMPTY

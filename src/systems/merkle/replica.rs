@@ -3,7 +3,8 @@
 
 use std::rc::Rc;
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::i18n::Phrase;
+use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
 use crate::sim::{
     Appearance, CompactSort, Component, Context, Digest, Machine, Micros, NodeId, PortAdapter, Unhashed, Work,
     format_time,
@@ -235,10 +236,9 @@ impl Component for MerkleReplica {
         MerkleReplica::schedule_poisson(cx, Timer::BitRot, rot_rate);
     }
 
-    fn look(&self, _: &MerkleReplicaConfig) -> Appearance {
+    fn look(&self, config: &MerkleReplicaConfig) -> Appearance {
         let live = self.replica.items().filter(|entry| entry.value.is_some()).count();
         let tombstones = self.replica.items().count() - live;
-        let root = tr!("root {:04x}", self.replica.root() >> 48);
         let lines = vec![
             ("root hash", format!("{:016x}", self.replica.root())),
             ("keys", live.to_string()),
@@ -246,7 +246,7 @@ impl Component for MerkleReplica {
             ("comparisons completed", self.comparisons.to_string()),
             ("keys repaired", self.keys_repaired.to_string()),
         ];
-        Appearance { role: root.into(), ready: true, lines, ..Appearance::default() }
+        Appearance { role: self.role(config).displayed().into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -261,6 +261,12 @@ impl Component for MerkleReplica {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
+    }
+}
+
+impl FormattedRole for MerkleReplica {
+    fn role(&self, _: &MerkleReplicaConfig) -> Phrase {
+        phrase!("root {:04x}", self.replica.root() >> 48)
     }
 }
 
