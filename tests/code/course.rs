@@ -139,6 +139,19 @@ fn starter_code_fails_early_in_the_first_run() {
     }
 }
 
+/// Links name an exercise instead of carrying it, so its run must not change.
+#[test]
+fn the_first_runs_keep_their_digests() {
+    let lines = exercises().map(|(name, document)| {
+        let mut run = first_run(document, read(format!("static/course/{name}/main.js")));
+        run.run_until(STARTER_FAILS_BY, &mut ());
+        format!("{name} {:016x}\n", run.digest())
+    });
+    let mut lines: Vec<String> = lines.collect();
+    lines.sort();
+    assert_eq!(lines.concat(), read("tests/golden/exercises.txt"));
+}
+
 #[test]
 fn the_reference_survives_the_scripted_faults_of_the_first_run() {
     for (name, document) in exercises().filter(|(_, document)| !document.cues.is_empty()) {

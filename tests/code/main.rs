@@ -9,13 +9,8 @@ mod binary;
 mod length;
 
 mod command;
-
 mod course;
-
 mod editor;
-
 mod nodes;
-
 mod runtime;
-
 mod workloads;

@@ -10,7 +10,7 @@ type Files<'a> = &'a [(&'a str, &'a str)];
 const LIBRARY: &str = "const node = require('faultline/node');";
 
 /// Returns a scenario whose nodes run the first file.
-fn cluster(count: u32, files: Files) -> Value {
+pub fn cluster(count: u32, files: Files) -> Value {
     let texts: Map<_, _> = files.iter().map(|(path, text)| (path.to_string(), json!(text))).collect();
     json!({
         "name": "runtime", "title": "Runtime", "length": "5s", "checks": ["no-program-errors"],
@@ -39,7 +39,7 @@ fn logs(scenario: &Value) -> Vec<String> {
 
 /// Asserts why the first of 25 nodes stops. It runs on the test's thread, which has a small stack.
 #[track_caller]
-fn assert_stops(files: Files, kind: &str, text: &str) {
+pub fn assert_stops(files: Files, kind: &str, text: &str) {
     let document = Document::from_json(&cluster(25, files).to_string()).unwrap();
     let mut run = Run::new(document.into(), 1).unwrap();
     while run.violations().is_empty() && run.step(&mut Vec::new()) {}

@@ -14,7 +14,7 @@ mod stdio;
 mod text_map;
 mod workload;
 
-use crate::model::{KindInfo, System};
+use crate::model::{FixedSetting, KindInfo, System};
 use crate::sim::Naming;
 
 #[cfg(not(target_arch = "wasm32"))]
@@ -27,7 +27,12 @@ const WORKLOAD_KIND: &str = "workload";
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (77, KindInfo::of::<node::ProgramNode>().for_code(Naming::FromZero)),
+        (
+            77,
+            KindInfo::of::<node::ProgramNode>()
+                .for_code(Naming::FromZero)
+                .with_fixed(&[FixedSetting::startup("init_timeout")]),
+        ),
         (78, workload::KIND),
         (79, services::LIN_KV),
         (80, services::SEQ_KV),

@@ -198,7 +198,10 @@ impl Component for ProgramNode {
             Timer::Program => self.feed(cx, &Input::Timer),
             Timer::Durable => self.feed(cx, &Input::Durable),
             Timer::Show => self.feed(cx, &Input::Idle),
-            Timer::Init => self.stop(cx, stdio::init_timeout_error()),
+            Timer::Init => {
+                let error = stdio::init_timeout_error(cx.config().init_timeout);
+                self.stop(cx, error);
+            }
         }
     }
 

@@ -153,9 +153,8 @@ fn explain(error: serde_json::Error) -> ProgramError {
     }
 }
 
-pub(super) fn init_timeout_error() -> ProgramError {
-    let text =
-        tr!("it did not answer init with init_ok in {INIT_TIMEOUT}. End each message with a newline, and flush it.");
+pub(super) fn init_timeout_error(timeout: Micros) -> ProgramError {
+    let text = tr!("it did not answer init with init_ok in {timeout}. End each message with a newline.");
     ProgramError::new(NO_INIT_OK, text)
 }
 

@@ -83,7 +83,12 @@ impl Env<'_> {
     /// Describes an operation as a sentence, which the expectation can follow.
     pub fn describe(&self, completion: &Completion) -> String {
         let Operation { node, request, at, .. } = &*completion.operation;
-        tr!("At {} s, {request} on {} got {}.", format_time(*at), self.world.name(*node), completion.result())
+        tr!(
+            "The request {request}, sent at {} s to {}, got {}.",
+            format_time(*at),
+            self.world.name(*node),
+            completion.result()
+        )
     }
 
     /// Returns whether the nodes have had at least half of the recovery period without a fault or an overdue message.
