@@ -252,7 +252,16 @@ fn counters_must_count_each_add_once() {
     ]);
     Setup { nodes: 1, ..COUNTER }.expect(&[("partial add", "impossible-sum")]);
     Setup { workload: "pn-counter", ..COUNTER }.expect(&[("", "holds"), ("uncertain", "holds")]);
-    assert!((1..=5).any(|seed| result(&COUNTER.run_with_seed("stale reads", seed).0) == "counter-too-low"));
+}
+
+#[test]
+fn a_stale_reply_is_evidence_only_if_the_final_read_got_one() {
+    for (variant, is_stale) in [("stale reads", true), ("no cas", false)] {
+        let mut runs = (1..=5).map(|seed| COUNTER.run_with_seed(variant, seed));
+        let (run, records) = runs.find(|(run, _)| result(run) == "counter-too-low").unwrap();
+        let mut evidence = records.iter().filter(|record| run.violations()[0].evidence.contains(&record.id));
+        assert_eq!(evidence.any(|record| run.world.name(record.node) == "seq-kv"), is_stale, "{variant}");
+    }
 }
 
 #[test]

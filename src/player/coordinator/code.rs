@@ -44,7 +44,7 @@ impl Player {
         self.is_coding() || self.has_code() && self.timeline.document().lesson.is_none() && self.editor().is_none()
     }
 
-    /// Returns whether the scenario was opened at its start, as opposed to at somebody's moment.
+    /// Returns whether the scenario was opened at its start, as opposed to at a shared moment.
     #[cfg(target_arch = "wasm32")]
     pub(in crate::player) fn is_untouched(&self) -> bool {
         self.is_pristine && !self.is_modified

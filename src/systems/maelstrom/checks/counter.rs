@@ -1,11 +1,12 @@
 //! Each final read of a counter is the sum of the acknowledged adds and of some adds whose outcome is unknown.
 
-use crate::model::{CheckKind, ViolationKind};
-use crate::sim::{MemoryUsage, SortedMap};
+use crate::model::{CheckKind, Record, RecordKind, ViolationKind};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
+use crate::systems::maelstrom::services::STALE_REPLIES;
 use crate::systems::maelstrom::workload::{Completion, Operation, Outcome, Reply, Request, Workload};
 
 use super::monitor::{Monitor, Needs};
-use super::rule::{Call, Checked, Env, Rule, violation};
+use super::rule::{Call, Checked, Env, Rule, violation_with};
 
 const TOO_LOW: ViolationKind = ViolationKind::new("counter-too-low");
 const TOO_HIGH: ViolationKind = ViolationKind::new("counter-too-high");
@@ -25,6 +26,10 @@ struct CounterTotal {
     uncertain: SortedMap<i64, i64>,
     last_add: Option<Call>,
     is_reading: bool,
+    /// The ID that the next record has if it sends a stale reply.
+    next_stale_reply: RecordId,
+    /// The service and the record of the last stale reply to each node.
+    stale_replies: SortedMap<NodeId, (NodeId, RecordId)>,
 }
 
 impl CounterTotal {
@@ -61,7 +66,14 @@ impl CounterTotal {
         if min < max {
             text = tr!("{text} The adds with unknown outcomes allow some totals from {min} to {max}, but not {value}.");
         }
-        violation(kind, text, &[read, self.last_add.unwrap_or(read)])
+        let mut evidence = Vec::new();
+        if let Some((service, reply)) = self.stale_replies.get(&read.node).filter(|(_, reply)| *reply > read.invoked) {
+            let service = env.world.name(*service);
+            text =
+                tr!("{text} During this read, {service} returned a stale value, which its consistency model allows.");
+            evidence.push(*reply);
+        }
+        violation_with(kind, text, &[read, self.last_add.unwrap_or(read)], evidence)
     }
 }
 
@@ -90,7 +102,17 @@ impl Rule for CounterTotal {
         Ok(())
     }
 
+    fn on_record(&mut self, record: &Record) {
+        match record.what {
+            RecordKind::Measure { name: STALE_REPLIES, .. } => self.next_stale_reply = RecordId(record.id.0 + 1),
+            RecordKind::Sent { to, .. } if record.id == self.next_stale_reply => {
+                self.stale_replies.insert(to, (record.node, record.id));
+            }
+            _ => {}
+        }
+    }
+
     fn add_memory_usage(&self, usage: &mut MemoryUsage) {
-        usage.add_exclusive(self.uncertain.bytes());
+        usage.add_exclusive(self.uncertain.bytes() + self.stale_replies.bytes());
     }
 }

@@ -23,7 +23,7 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     make: || Monitor::boxed(CHECK, Needs::FinalReads, Box::<OneLeader>::default()),
 };
 
-/// What one node has replied.
+/// The replies of one node.
 #[derive(Clone, Copy, Default)]
 struct View {
     highest_term: Option<(i64, Call)>,

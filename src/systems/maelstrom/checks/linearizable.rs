@@ -91,15 +91,20 @@ fn decide(events: &[KeyEvent]) -> Result<Verdict, String> {
 }
 
 fn report(key: u32, events: &[KeyEvent], found: &linear::Violation, env: &Env) -> Checked {
-    let call_of = |op: &linear::DisplayedOp| events[op.returned.unwrap_or(op.called) as usize - 1].call;
-    let mut calls: Vec<Call> = found.operations.iter().map(call_of).collect();
+    let event_of = |op: &linear::DisplayedOp| &events[op.returned.unwrap_or(op.called) as usize - 1];
+    let mut calls: Vec<Call> = found.operations.iter().map(|op| event_of(op).call).collect();
     let Some(stuck) = found.operations.get(found.stuck) else {
         return violation(NOT_LINEARIZABLE, found.told.clone(), &calls);
     };
     calls.swap(0, found.stuck);
     let possible = found.describe_possible_states().map_or(String::new(), |possible| format!("; {possible}"));
     let (result, place) = (&stuck.what, env.place(&calls[0]));
-    let text = tr!("Key {key}: “{result}” {place} fits no order consistent with real time{possible}.");
+    let text = match event_of(stuck) {
+        KeyEvent { is_mismatch: true, from: Some(from), .. } => {
+            tr!("Key {key}: a cas from {from} was refused {place}, but the value had to be {from} then.")
+        }
+        _ => tr!("Key {key}: “{result}” {place} fits no order consistent with real time{possible}."),
+    };
     violation(NOT_LINEARIZABLE, text, &calls)
 }
 

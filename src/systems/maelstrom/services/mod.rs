@@ -38,7 +38,7 @@ pub(super) const LIN_TSO: KindInfo =
 
 /// A store that has reached this size refuses all updates.
 const MAX_STORED_MB: usize = 256;
-const STALE_REPLIES: &str = "stale replies";
+pub(super) const STALE_REPLIES: &str = "stale replies";
 
 pub(super) fn is_service(kind: &str) -> bool {
     [LIN_KV.name, SEQ_KV.name, LWW_KV.name, LIN_TSO.name].contains(&kind)
