@@ -83,8 +83,9 @@ const version = addVersion(bundle, files());
 
 // A development build must not be served from a cache, so its service worker only removes an earlier one.
 if (release) {
-  // Most visitors write no code, so its scripts are cached only once they are used.
-  const isForCode = (/** @type {string} */ path) => /^(quickjs|workspace)\.js/.test(path) || isExerciseFile(path);
+  // Most visitors write no code, so its scripts are cached only once they are used. The gallery needs every small poster.
+  const isForCode = (/** @type {string} */ path) =>
+    /^(quickjs|workspace)\.js/.test(path) || (isExerciseFile(path) && !path.endsWith("-small.svg"));
   const onDemand = files().filter((path) => isForCode(path) && path.endsWith(".js"));
   const cached = [...files().filter((path) => !NOT_CACHED.test(path) && !isForCode(path)), ...onDemand];
   edit("offline.js", (script) => script.replace("[/* @on-demand@ */]", JSON.stringify(onDemand)));
