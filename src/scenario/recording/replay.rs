@@ -1,6 +1,7 @@
 //! Builds the document that replays a recording, within the limits of a document.
 
 use crate::model::ComponentKind;
+use crate::model::program::literal;
 use crate::scenario::limits::{MAX_LIST_LEN, MAX_PROCESS_NAME_CHARS};
 use crate::scenario::schema::Schema;
 use crate::scenario::{CheckRule, Document, Problem, Tree, is_invisible};
@@ -138,14 +139,7 @@ pub fn sanitize(text: &str, limit: usize) -> String {
 
 /// Prepares a user's text for a script. `@7` would be shown as the name of node 7, so it is escaped as `@@7`.
 pub fn script_text(text: &str) -> String {
-    let mut escaped = String::new();
-    for c in sanitize(text, MAX_TEXT_CHARS).chars() {
-        if c.is_ascii_digit() && escaped.ends_with('@') {
-            escaped.push('@');
-        }
-        escaped.push(c);
-    }
-    escaped
+    literal(&sanitize(text, MAX_TEXT_CHARS))
 }
 
 /// Returns the user's name for a process, with a suffix if replacing or cutting characters has made it ambiguous.
