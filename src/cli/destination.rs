@@ -37,6 +37,17 @@ pub fn refuse_input(output: &str, inputs: &[String]) -> Result<(), CliError> {
     }
 }
 
+/// Refuses outputs that would replace an input or each other.
+pub fn refuse_overlap(outputs: &[&str], inputs: &[String]) -> Result<(), CliError> {
+    for (index, output) in outputs.iter().enumerate() {
+        refuse_input(output, inputs)?;
+        if outputs[..index].iter().any(|other| std::path::absolute(other).ok() == std::path::absolute(output).ok()) {
+            return Err(CliError::new(format!("{output} is named for two outputs; give each its own file")));
+        }
+    }
+    Ok(())
+}
+
 /// Returns a path's extension in lower case, or an empty string.
 pub fn extension(path: &str) -> String {
     Path::new(path).extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase()

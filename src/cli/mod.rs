@@ -10,6 +10,7 @@
 
 mod check;
 mod check_history;
+mod children;
 mod compare;
 mod convert;
 mod cost;
@@ -20,6 +21,7 @@ mod fault;
 mod film;
 mod hunt;
 mod input;
+mod interrupt;
 mod lesson;
 mod link;
 mod list;
@@ -91,7 +93,7 @@ enum Command {
     /// Try random seeds and faults until a property is violated, then shrink the faults to a minimal set
     #[command(visible_alias = "find-failure")]
     Hunt(hunt::Args),
-    /// Test your own nodes against one of Maelstrom's workloads or an exercise, and explain any failure
+    /// Test your own program, in any language, against a Maelstrom workload or an exercise. With -o NAME.html, write a replay
     Test(Box<test::Args>),
     /// Generate the website's images and pages from the built-in scenarios
     Site(site::Args),
@@ -113,6 +115,20 @@ enum Command {
     Cost(cost::Args),
     /// Check that a run is identical after rewinding, or in another build, and print the first record that differs
     Verify(verify::Args),
+    /// Maelstrom's command for browsing results
+    #[command(hide = true)]
+    Serve,
+}
+
+impl Command {
+    /// Returns whether the command writes the file of `--out` itself, and reports on standard output.
+    fn writes_own_file(&self, path: &str) -> bool {
+        match self {
+            Command::Film(_) => true,
+            Command::Test(_) => test::is_page(path),
+            _ => false,
+        }
+    }
 }
 
 /// The arguments of every command that runs a scenario.
@@ -226,8 +242,7 @@ fn input_paths(matches: &ArgMatches) -> Vec<String> {
 fn execute(cli: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
     let path = cli.out.as_deref();
     path.map_or(Ok(()), |path| destination::refuse_input(path, inputs))?;
-    // `film` writes its own files, and reports on standard output.
-    let mut out = Output::new(path.filter(|_| !matches!(cli.command, Command::Film(_))))?;
+    let mut out = Output::new(path.filter(|path| !cli.command.writes_own_file(path)))?;
     let exit = match &cli.command {
         Command::List(args) => list::main(args, &mut out),
         Command::Run(args) => run::main(args, &mut out),
@@ -249,6 +264,9 @@ fn execute(cli: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
         Command::Swarm(args) => swarm::main(args, &mut out),
         Command::Cost(args) => cost::main(args, &mut out),
         Command::Verify(args) => verify::main(args, &mut out),
+        Command::Serve => {
+            Err(CliError::new("no server is needed: add -o run.html to faultline test, and open that file"))
+        }
     }?;
     out.finish().map(|()| exit)
 }
@@ -261,13 +279,14 @@ pub fn main() -> ExitCode {
         );
         std::process::exit(3);
     });
-    let matches = Cli::command().get_matches();
+    let matches = Cli::command().get_matches_from(test::repair_dashes(std::env::args_os().collect()));
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match execute(&cli, &input_paths(&matches)) {
         // A reader that closes the pipe early, as `head` does, is not an error.
         Ok(Exit::Success) | Err(CliError::BrokenPipe) => ExitCode::SUCCESS,
         Ok(Exit::Violated) => ExitCode::from(1),
         Ok(Exit::Inconclusive) => ExitCode::from(3),
+        Err(CliError::Interrupted(signal)) => ExitCode::from(128 + signal),
         Err(CliError::Messages(lines)) => {
             output::print_errors(&lines);
             ExitCode::from(2)

@@ -19,6 +19,8 @@ pub enum CliError {
     Messages(Vec<String>),
     /// The reader closed the output pipe.
     BrokenPipe,
+    /// The command received this signal.
+    Interrupted(u8),
 }
 
 impl CliError {

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use crate::link::DecodedLink;
 use crate::model::{Record, RecordKind, World};
 use crate::scenario::Run;
-use crate::sim::{DropReason, RecordId};
-use crate::timeline::{Cursor, Moment};
+use crate::sim::{DropReason, RecordId, Time};
+use crate::timeline::{Cursor, Moment, TimedAction};
 
 use super::output::{CliError, print_errors};
 
@@ -30,43 +30,61 @@ pub trait Observer {
 /// Plays `moment` with its actions from time 0 to `until`. It takes the same steps in the same order as the timeline,
 /// but keeps no history.
 pub fn play(moment: &Moment, until: Cursor, observer: &mut impl Observer) -> Result<Run, CliError> {
-    let mut records = Vec::new();
     let document = moment.document.with_settings(&moment.settings)?;
-    let mut run = Run::new(Rc::new(document), moment.seed)?;
-    observer.on_start(&run)?;
-    let mut actions = moment.acts.iter().take_while(|action| action.at <= until.at).peekable();
-    let has_steps_left = |run: &Run| until.steps.is_none_or(|steps| run.steps() < steps);
-    while has_steps_left(&run) {
-        let event = run.next_at().filter(|at| *at <= until.at);
-        match actions.next_if(|action| event.is_none_or(|event| event > action.at)) {
-            Some(timed) => {
+    let mut playback = Playback::new(Run::new(Rc::new(document), moment.seed)?, &moment.acts);
+    observer.on_start(&playback.run)?;
+    playback.advance(until, observer)?;
+    playback.run.conclude();
+    observer.on_step(&[], &playback.run)?;
+    Ok(playback.run)
+}
+
+/// A run, and the actions that it has yet to apply.
+#[derive(Clone)]
+pub struct Playback {
+    pub run: Run,
+    actions: Rc<[TimedAction]>,
+    next_action: usize,
+}
+
+impl Playback {
+    pub fn new(run: Run, actions: &[TimedAction]) -> Playback {
+        Playback { run, actions: actions.into(), next_action: 0 }
+    }
+
+    /// Returns the time of the next step or action.
+    pub fn next_at(&self) -> Option<Time> {
+        Time::earliest(self.run.next_at(), self.actions.get(self.next_action).map(|action| action.at))
+    }
+
+    pub fn advance(&mut self, until: Cursor, observer: &mut impl Observer) -> Result<(), CliError> {
+        let (run, mut records) = (&mut self.run, Vec::new());
+        while until.steps.is_none_or(|steps| run.steps() < steps) {
+            let event = run.next_at().filter(|at| *at <= until.at);
+            let is_next = |action: &&TimedAction| action.at <= until.at && event.is_none_or(|event| event > action.at);
+            if let Some(timed) = self.actions.get(self.next_action).filter(is_next) {
+                self.next_action += 1;
                 run.run_until(timed.at, &mut records);
                 let description = timed.act.describe_for(run.document());
                 // An action that is impossible here was also impossible in the original run.
                 match run.act(&timed.act, &mut records) {
-                    Ok(()) => observer.on_action(&description, &run)?,
+                    Ok(()) => observer.on_action(&description, run)?,
                     Err(reason) => {
                         run.count_skipped_step();
-                        observer.on_action(&format!("{description}: skipped, {reason}"), &run)?
+                        observer.on_action(&format!("{description}: skipped, {reason}"), run)?
                     }
                 }
+            } else if event.is_none() || !run.step(&mut records) {
+                break;
             }
-            None if event.is_none() => break,
-            None => {
-                if !run.step(&mut records) {
-                    break;
-                }
-            }
+            observer.on_step(&records, run)?;
+            records.clear();
         }
-        observer.on_step(&records, &run)?;
-        records.clear();
+        if until.steps.is_none() {
+            run.advance_clock(until.at);
+        }
+        Ok(())
     }
-    if until.steps.is_none() {
-        run.run_until(until.at, &mut records);
-    }
-    run.conclude();
-    observer.on_step(&records, &run)?;
-    Ok(run)
 }
 
 /// Replays a link to its cursor, and warns on stderr if the digest is not the link's.

@@ -1,6 +1,8 @@
 //! A run: the world built from a document, with its triggers, checks and metrics.
 
 mod experiment;
+#[cfg(not(target_arch = "wasm32"))]
+mod external;
 mod faults;
 mod measurements;
 mod overrides;
@@ -11,8 +13,8 @@ use std::rc::Rc;
 
 use crate::common::written_values::name_command_values;
 use crate::model::state::History;
-use crate::model::{Inconclusive, Record, RecordKind, Violation, World, find_kind};
-use crate::sim::{CompactSort, Digest, Micros, RecordId, Time};
+use crate::model::{Inconclusive, Message, Record, RecordKind, Violation, World, find_kind};
+use crate::sim::{CompactSort, Digest, Micros, RecordId, Template, Time};
 use crate::trace::Metrics;
 
 use super::checker::Checker;
@@ -157,9 +159,13 @@ impl Run {
     /// # Errors
     /// Fails if the document is invalid. A validated document never fails.
     pub fn new(document: Rc<Document>, seed: u64) -> Result<Run, Problem> {
-        let mut world = World::new(seed, document.templates()?)
-            .with_zones(document.zones())
-            .with_display_names(document.display_names());
+        Ok(Run::from_templates(document.templates()?, document, seed))
+    }
+
+    /// Creates a run from the document's templates, which the caller may have adjusted.
+    pub(crate) fn from_templates(templates: Vec<Template<Message>>, document: Rc<Document>, seed: u64) -> Run {
+        let mut world =
+            World::new(seed, templates).with_zones(document.zones()).with_display_names(document.display_names());
         // The initial records have time zero, and every check sees them.
         let mut records = Vec::new();
         let is_recording = document.is_recording();
@@ -237,7 +243,7 @@ impl Run {
         run.update_watched_kinds();
         run.update_next_scheduled();
         run.process_records(&mut ());
-        Ok(run)
+        run
     }
 
     /// Makes a new run keep the history that the state view needs.

@@ -530,6 +530,8 @@ pub(super) trait Actor<P: Payload> {
     fn discipline(&self, queue_len: u32) -> Option<Discipline>;
     fn appearance(&self) -> Appearance;
     fn as_any(&self) -> &dyn Any;
+    #[cfg(not(target_arch = "wasm32"))]
+    fn as_any_mut(&mut self) -> &mut dyn Any;
     fn timers(&self) -> Vec<TimerView>;
     fn get_setting(&self, field: &str) -> Option<Value>;
     /// Sets a configuration field without notifying the component.
@@ -562,6 +564,18 @@ pub(super) fn downcast_parts<C: Component>(
 ) -> Option<(Option<&C>, &C::Config, &C::Disk)> {
     let actor = actor.as_any().downcast_ref::<ComponentActor<C>>()?;
     Some((actor.state.as_ref(), &actor.config, &actor.disk))
+}
+
+/// Runs a handler on an actor's component, if that is a `C` and is not down.
+#[cfg(not(target_arch = "wasm32"))]
+pub(super) fn handle_as<'a, C: Component>(
+    actor: &'a mut dyn Actor<C::Message>,
+    env: EnvRef<'a, C::Message>,
+    handler: impl FnOnce(&mut C, &mut Context<C>),
+) {
+    if let Some(actor) = actor.as_any_mut().downcast_mut::<ComponentActor<C>>() {
+        actor.handle(env, handler);
+    }
 }
 
 /// Creates an actor that has not booted and has an empty disk.
@@ -666,6 +680,10 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
     }
     fn discipline(&self, queue_len: u32) -> Option<Discipline> {
         self.state.as_ref().and_then(|state| state.order(&self.config, queue_len))
+    }
+    #[cfg(not(target_arch = "wasm32"))]
+    fn as_any_mut(&mut self) -> &mut dyn Any {
+        self
     }
     fn as_any(&self) -> &dyn Any {
         self

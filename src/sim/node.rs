@@ -191,6 +191,12 @@ impl<P: Payload> Template<P> {
         }
     }
 
+    /// Makes its nodes run a `C` with the default configuration, under the same kind.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn replace_component<C: Component<Message = P>>(&mut self) {
+        self.factory = Box::new(ComponentFactory::of::<C>().0);
+    }
+
     /// Returns the profile of links to the nodes of `template`, if there is a rule for them.
     pub fn link_to(&self, template: u32) -> Option<&Rc<LinkProfile>> {
         self.links.iter().find(|(to, _)| *to == template).map(|(_, profile)| profile)

@@ -424,6 +424,17 @@ impl<P: Payload> World<P> {
         self.templates.iter().any(|template| !template.calls.is_empty())
     }
 
+    /// Runs a handler for an event from outside the simulation, which becomes one more input of the run.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn handle_external<C: super::Component<Message = P>>(
+        &mut self,
+        id: NodeId,
+        recorder: &mut impl Recorder<P>,
+        handler: impl FnOnce(&mut C, &mut super::Context<C>),
+    ) {
+        self.handle(id, RecordId(0), recorder, |actor, env| super::actor::handle_as(actor, env, handler));
+    }
+
     /// Runs a handler and applies its effects.
     pub(super) fn handle<R: Recorder<P>>(
         &mut self,

@@ -18,8 +18,8 @@ const MAX_NODES: u32 = MAX_CODE_NODES - SERVICES.len() as u32 - 1;
 const END_MARGIN: Micros = Micros::secs(1);
 
 impl WorkloadOptions {
-    /// Returns a scenario without code, with nodes of the component kind `node_kind` and some of the [`SERVICES`].
-    pub fn to_document(&self, node_kind: &str, services: &[&str]) -> Result<Document, CliError> {
+    /// Returns a scenario without code, with some of the [`SERVICES`].
+    pub fn to_document(&self, services: &[&str]) -> Result<Document, CliError> {
         let count = self.node_count();
         if count > MAX_NODES {
             return Err(CliError::new(format!("--node-count: expected 1 to {MAX_NODES} nodes, found {count}")));
@@ -29,7 +29,7 @@ impl WorkloadOptions {
         }
         let mut groups = vec![
             json!({ "name": "clients", "kind": "workload", "config": self.settings() }),
-            json!({ "name": "nodes", "prefix": "n", "kind": node_kind, "count": count }),
+            json!({ "name": "nodes", "prefix": "n", "kind": "program", "count": count }),
         ];
         groups.extend(services.iter().map(|name| json!({ "name": name, "kind": name, "tier": 0 })));
         let mut links = Vec::new();
@@ -110,6 +110,11 @@ pub fn with_code(document: Document, code: &Code) -> Result<Rc<Document>, CliErr
         [] => Ok(Rc::new(document)),
         problems => Err(CliError::Messages(problems.iter().map(Problem::to_string).collect())),
     }
+}
+
+/// Removes a scenario's code and exercise, for a run of processes.
+pub fn without_code(document: Document) -> Rc<Document> {
+    Rc::new(Document { code: None, exercise: None, ..document })
 }
 
 fn word<T: Choice>(choice: T) -> &'static str {

@@ -6,15 +6,18 @@ use crate::cli::output::CliError;
 use crate::cli::play::{Observer, play};
 use crate::link::{self, ViewState};
 use crate::model::program::ProgramEvent;
-use crate::model::{Event, Record, RecordKind, Violation};
-use crate::scenario::Run;
+use crate::model::{Event, Record, RecordKind, Violation, World};
+use crate::scenario::{Run, SimAction};
 use crate::systems::maelstrom::protocol::WorkloadEvent;
 use crate::timeline::Counterexample;
 
-use super::logs::Line;
+use super::live::LiveRun;
+use super::logs::{Line, LogTails};
 use super::report::RunSummary;
 
 const MAX_LOG_LINES: usize = 10;
+/// Enough for the stack trace of an uncaught exception in Node.js.
+const MAX_PROCESS_LOG_LINES: usize = 20;
 const MAX_BODY_CHARS: usize = 160;
 /// The arrivals that are kept, to quote the message that a node was handling.
 const MAX_ARRIVALS: usize = 1_000;
@@ -23,31 +26,52 @@ pub struct Failure {
     pub counterexample: Counterexample,
     /// The name of the node at which the violation occurred.
     pub node: String,
-    /// The shrunk run, up to the violation.
+    /// The run, shrunk if possible, up to the violation.
     pub summary: RunSummary,
     pub evidence: Vec<Line>,
-    /// The node's last log lines, if the violation is a program error.
+    /// The node's last log lines, if the violation is a program error or they have a stack trace.
     pub log: Vec<Line>,
-    /// The link's fragment, or `None` if the program is too large for a link.
+    /// The link's fragment, or `None` if the program is a process or is too large for a link.
     pub link: Option<String>,
 }
 
 impl Failure {
     pub fn replay(counterexample: Counterexample) -> Result<Failure, CliError> {
         let (moment, violation) = (&counterexample.moment, &counterexample.broken);
-        let (evidence, arrivals, log) = Default::default();
-        let mut collector = Collector { violation, evidence, arrivals, log, is_program_error: false };
+        let mut collector = Collector::new(violation);
         let run = play(moment, moment.cursor, &mut collector)?;
         let view = ViewState { playing: false, digest: Some(run.digest()), ..ViewState::default() };
         let fragment = link::write(moment, &view).fragment;
-        let line = |record: &Record| Line::new(record, &run.world, MAX_BODY_CHARS);
+        let log_lines = if collector.is_program_error { MAX_LOG_LINES } else { 0 };
         Ok(Failure {
             node: run.world.released_name(violation.node).to_owned(),
             summary: RunSummary::new(&run, moment),
-            evidence: collector.evidence.iter().map(line).collect(),
-            log: collector.log.iter().filter(|_| collector.is_program_error).map(line).collect(),
+            evidence: lines(&collector.evidence, &run.world),
+            log: lines(collector.logs.last(violation.node, log_lines), &run.world),
             link: link::read(&link::for_markdown(&fragment)).is_ok().then_some(fragment),
             counterexample,
+        })
+    }
+
+    /// Explains the violation of a run of processes, which has the number `run`. Such a run cannot be shrunk.
+    pub fn from_live_run(live: &LiveRun, violation: &Violation, run: u32) -> Result<Failure, CliError> {
+        let mut collector = Collector::new(violation);
+        live.recording.replay_around(&violation.evidence, &mut collector)?;
+        let log_lines = if collector.is_program_error { MAX_PROCESS_LOG_LINES } else { 0 };
+        let is_partition = |action: &SimAction| matches!(action, SimAction::Partition { .. });
+        let is_outage = |action: &SimAction| matches!(action, SimAction::Kill { .. } | SimAction::Pause { .. });
+        let mut faults = live.moment.acts.clone();
+        faults.retain(|timed| timed.at <= violation.at && (is_partition(&timed.act) || is_outage(&timed.act)));
+        // One partition can take several actions.
+        faults.dedup_by(|a, b| a.at == b.at && is_partition(&a.act) && is_partition(&b.act));
+        let (moment, broken) = (live.moment.clone(), violation.clone());
+        Ok(Failure {
+            counterexample: Counterexample { moment, broken, fewest: faults.is_empty(), faults, run },
+            node: live.world.released_name(violation.node).to_owned(),
+            summary: live.summary.clone(),
+            evidence: lines(&collector.evidence, &live.world),
+            log: lines(live.logs.last(violation.node, log_lines), &live.world),
+            link: None,
         })
     }
 
@@ -56,28 +80,32 @@ impl Failure {
     }
 }
 
+fn lines<'a>(records: impl IntoIterator<Item = &'a Record>, world: &World) -> Vec<Line> {
+    records.into_iter().map(|record| Line::new(record, world, MAX_BODY_CHARS)).collect()
+}
+
 struct Collector<'a> {
     violation: &'a Violation,
     evidence: Vec<Record>,
-    /// The latest arrivals and log lines of the violation's node.
+    /// The latest arrivals at the violation's node.
     arrivals: VecDeque<Record>,
-    log: VecDeque<Record>,
+    logs: LogTails,
     is_program_error: bool,
 }
 
 impl Collector<'_> {
+    fn new(violation: &Violation) -> Collector<'_> {
+        let (evidence, arrivals, logs) = Default::default();
+        Collector { violation, evidence, arrivals, logs, is_program_error: false }
+    }
+
     fn observe(&mut self, record: &Record) {
-        let push = |recent: &mut VecDeque<Record>, max: usize| {
-            if recent.len() == max {
-                recent.pop_front();
+        self.logs.observe(record);
+        if record.node == self.violation.node && matches!(record.what, RecordKind::Arrived { .. }) {
+            if self.arrivals.len() == MAX_ARRIVALS {
+                self.arrivals.pop_front();
             }
-            recent.push_back(record.clone());
-        };
-        match record.what {
-            _ if record.node != self.violation.node => {}
-            RecordKind::Arrived { .. } => push(&mut self.arrivals, MAX_ARRIVALS),
-            RecordKind::Fact(Event::Program(ProgramEvent::Logged { .. })) => push(&mut self.log, MAX_LOG_LINES),
-            _ => {}
+            self.arrivals.push_back(record.clone());
         }
         match &record.what {
             _ if !self.violation.evidence.contains(&record.id) => {}

@@ -1,29 +1,68 @@
 //! Formats the records of a program's run, and prints its logs and messages on request.
 
+use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, BufWriter, StderrLock, Write};
 
 use serde::Serialize;
 
 use crate::cli::output::CliError;
-use crate::cli::play::{Observer, play};
+use crate::cli::play::Observer;
 use crate::model::program::{ProgramEvent, printable};
 use crate::model::{Event, Message, Record, RecordKind, World};
 use crate::scenario::Run;
-use crate::sim::{Micros, Time, format_time};
+use crate::sim::{Micros, NodeId, RecordId, Time, format_time};
 use crate::systems::maelstrom::protocol::WorkloadEvent;
-use crate::timeline::{FaultSearch, Moment};
 use crate::trace::describe_record;
 
 use super::report::TestResult;
 
 const MAX_LOGGED_BODY_CHARS: usize = 10_000;
+/// The lines that are kept of each node. Go prints the stack of every goroutine after the cause of a crash.
+const TAIL_LINES: usize = 500;
+/// How the stack traces of Go, Python, Rust and the JVM begin.
+const TRACE_PREFIXES: [&str; 5] = ["panic: ", "fatal error: ", "Traceback (", "thread '", "Exception in thread"];
+
+pub fn logged_text(record: &Record) -> Option<&str> {
+    if let RecordKind::Fact(Event::Program(ProgramEvent::Logged { text, .. })) = &record.what {
+        Some(text)
+    } else {
+        None
+    }
+}
+
+/// The latest log lines of each node.
+#[derive(Default)]
+pub struct LogTails(BTreeMap<NodeId, VecDeque<Record>>);
+
+impl LogTails {
+    /// Keeps a record if it is a log line, and returns the line that it displaces.
+    pub fn observe(&mut self, record: &Record) -> Option<Record> {
+        logged_text(record)?;
+        let tail = self.0.entry(record.node).or_default();
+        tail.push_back(record.clone());
+        if tail.len() > TAIL_LINES { tail.pop_front() } else { None }
+    }
+
+    pub fn of(&self, node: NodeId) -> impl DoubleEndedIterator<Item = &Record> {
+        self.0.get(&node).into_iter().flatten()
+    }
+
+    /// Returns a node's last `count` lines, or more if its last stack trace starts before them.
+    pub fn last(&self, node: NodeId, count: usize) -> impl Iterator<Item = &Record> {
+        let starts_trace = |text: &str| TRACE_PREFIXES.iter().any(|prefix| text.starts_with(prefix));
+        let trace_len = self.of(node).rev().filter_map(logged_text).position(starts_trace).map_or(0, |index| index + 1);
+        self.of(node).skip(self.of(node).count().saturating_sub(count.max(trace_len)))
+    }
+}
 
 /// A record as one line of printable text.
 #[derive(Serialize)]
 pub struct Line {
     #[serde(serialize_with = "serialize_time")]
-    at: Time,
-    text: String,
+    pub at: Time,
+    pub text: String,
+    #[serde(skip)]
+    pub record: RecordId,
 }
 
 fn serialize_time<S: serde::Serializer>(at: &Time, serializer: S) -> Result<S::Ok, S::Error> {
@@ -56,7 +95,7 @@ impl Line {
             }
             _ => describe_record(record, world),
         };
-        Line { at: record.at, text: printable(&text, text.len()) }
+        Line { at: record.at, text: printable(&text, text.len()), record: record.id }
     }
 }
 
@@ -92,16 +131,10 @@ impl LogOptions {
 
     /// Replays one run and prints its logs, so that no run has to keep any.
     pub fn print(&self, result: &TestResult) -> Result<(), CliError> {
-        let moment = match (&result.failure, result.runs.first()) {
-            _ if !(self.stderr || self.sent || self.received) => return Ok(()),
-            (Some(failure), _) => failure.counterexample.moment.clone(),
-            (None, Some(run)) => {
-                FaultSearch::over_seeds(&Moment { seed: run.seed, ..result.start.clone() }, 1)?.current_run()
-            }
-            (None, None) => return Ok(()),
-        };
-        play(&moment, moment.cursor, &mut Printer { options: self, stderr: BufWriter::new(io::stderr().lock()) })
-            .map(drop)
+        if !(self.stderr || self.sent || self.received) {
+            return Ok(());
+        }
+        result.replay(&mut Printer { options: self, stderr: BufWriter::new(io::stderr().lock()) })
     }
 }
 

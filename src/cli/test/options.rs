@@ -1,10 +1,12 @@
 //! The options that describe a workload and its cluster, with Maelstrom's names, units and defaults.
 
+use std::ffi::OsString;
 use std::ops::RangeInclusive;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ValueEnum, value_parser};
 
+use crate::cli::output::print_errors;
 use crate::scenario::NemesisFault;
 use crate::sim::{Choice, Micros};
 use crate::systems::maelstrom::{ConsistencyModel, Topology, Workload};
@@ -110,6 +112,25 @@ impl WorkloadOptions {
             .map(|(flag, _)| format!("warning: {flag} is accepted for Maelstrom's command lines, but has no effect"))
             .collect()
     }
+}
+
+/// Repairs the options of a `test` command whose hyphens have become a dash. Gossip Glomers's challenge 6c has
+/// `–-nemesis`, which would otherwise be passed to the program, and the test would have no faults.
+pub fn repair_dashes(mut arguments: Vec<OsString>) -> Vec<OsString> {
+    const DASHES: [char; 2] = ['–', '—'];
+    if arguments.get(1).is_none_or(|command| command != "test") {
+        return arguments;
+    }
+    for argument in arguments.iter_mut().take_while(|argument| *argument != "--") {
+        let Some(text) = argument.to_str().filter(|text| text.trim_start_matches('-').starts_with(DASHES)) else {
+            continue;
+        };
+        let name = text.trim_start_matches(|c| c == '-' || DASHES.contains(&c));
+        let repaired = format!("{}{name}", if name.len() == 1 { "-" } else { "--" });
+        print_errors([&format!("warning: {text} has a dash in place of a hyphen, and is read as {repaired}")]);
+        *argument = repaired.into();
+    }
+    arguments
 }
 
 /// Like [`parse_choice`], and lists the choices in the help.

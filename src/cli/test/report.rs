@@ -1,24 +1,28 @@
-//! The result of a test, as text, as JSON and as an exit status.
+//! The result of a test: its verdict, its exit status and its JSON.
+
+use std::time::Duration;
 
 use serde_json::{Value as Json, json};
 
 use crate::cli::Exit;
-use crate::cli::output::{CliError, Output, format_number, to_json};
+use crate::cli::output::{CliError, to_json};
+use crate::cli::play::{Observer, play};
 use crate::cli::search::counterexample_as_json;
 use crate::link;
 use crate::model::Violation;
 use crate::scenario::{Run, SimAction};
-use crate::sim::{DropReason, format_time};
+use crate::sim::{DropReason, RecordId, format_time};
 use crate::systems::maelstrom::{Statistics, statistics};
-use crate::timeline::Moment;
+use crate::timeline::{FaultSearch, Moment};
 
 use super::failure::Failure;
+use super::live::Recording;
 
-/// A longer proof is printed without its middle.
-const MAX_PRINTED_LINES: usize = 24;
+/// A runner that falls further behind may have caused timeouts.
+const MAX_HARMLESS_LAG: Duration = Duration::from_millis(500);
 
 /// What remains of a finished run.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct RunSummary {
     pub seed: u64,
     /// Why a property could not be checked.
@@ -27,6 +31,9 @@ pub struct RunSummary {
     /// Whether a partition dropped a message, or a node was killed or paused.
     pub has_effective_fault: bool,
     pub statistics: Option<Statistics>,
+    pub last_record: RecordId,
+    /// For processes: the longest time for which the runner was behind.
+    pub max_lag: Duration,
 }
 
 impl RunSummary {
@@ -40,6 +47,8 @@ impl RunSummary {
             has_effective_fault: run.metrics.total(DropReason::Cut.label()).is_some_and(|dropped| dropped.count > 0)
                 || moment.acts.iter().any(|timed| is_outage(&timed.act)),
             statistics: statistics(&run.world),
+            last_record: run.world.last_record(),
+            max_lag: Duration::ZERO,
         }
     }
 }
@@ -52,6 +61,8 @@ pub struct TestResult {
     /// The runs without a violation that precede the failure, if there is one.
     pub runs: Vec<RunSummary>,
     pub failure: Option<Failure>,
+    /// For processes: the recording of [`TestResult::shown_run`].
+    pub recording: Option<Recording>,
 }
 
 impl TestResult {
@@ -108,48 +119,54 @@ impl TestResult {
 
     /// Returns the number of runs in which faults were requested, but none took effect.
     fn unaffected_runs(&self) -> usize {
-        let has_faults = self.start.document.nemesis.as_ref().is_some_and(|nemesis| !nemesis.faults.is_empty());
-        self.runs.iter().filter(|run| has_faults && !run.has_effective_fault).count()
+        self.runs.iter().filter(|run| self.has_faults() && !run.has_effective_fault).count()
+    }
+
+    fn has_faults(&self) -> bool {
+        self.start.document.nemesis.as_ref().is_some_and(|nemesis| !nemesis.faults.is_empty())
+    }
+
+    /// Returns the sentences that qualify the verdict.
+    pub fn caveats(&self) -> Vec<String> {
+        let mut caveats = Vec::new();
+        if let (None, count @ 1..) = (&self.failure, self.unaffected_runs()) {
+            let runs = if self.runs.len() == 1 { "this run".to_owned() } else { format!("{count} of these runs") };
+            caveats.push(format!("No fault took effect in {runs}: no message was dropped and no node was stopped."));
+        }
+        let Some(run) = self.shown_run() else { return caveats };
+        if let Some(Statistics { unknown: unknown @ 1.., operations, .. }) = run.statistics
+            && self.failure.is_none()
+            && !self.has_faults()
+        {
+            caveats.push(format!(
+                "{unknown} of {operations} requests timed out or got an indefinite error, without any fault. --availability total makes that a failure."
+            ));
+        }
+        if run.max_lag > MAX_HARMLESS_LAG {
+            caveats.push(format!(
+                "The runner was up to {:.1} s behind, so the machine or a flood of messages may have caused timeouts and latency.",
+                run.max_lag.as_secs_f64()
+            ));
+        }
+        caveats
     }
 
     /// Returns the run whose statistics are reported.
-    fn shown_run(&self) -> Option<&RunSummary> {
+    pub fn shown_run(&self) -> Option<&RunSummary> {
         self.failure.as_ref().map(|failure| &failure.summary).or(self.runs.first())
     }
 
-    pub fn print(&self, page: Option<&str>, out: &mut Output) -> Result<(), CliError> {
-        out.line(format_args!("{}\n\n{}", self.start.document.title, self.headline()))?;
-        match (&self.failure, self.unaffected_runs()) {
-            (Some(failure), _) => print_failure(failure, out)?,
-            (None, 0) => {}
-            (None, count) => {
-                let runs = if self.runs.len() == 1 { "this run".to_owned() } else { format!("{count} of these runs") };
-                out.line(format_args!(
-                    "No fault took effect in {runs}: no message was dropped and no node was stopped."
-                ))?;
+    /// Plays [`TestResult::shown_run`] again.
+    pub fn replay(&self, observer: &mut impl Observer) -> Result<(), CliError> {
+        let moment = match (&self.recording, &self.failure, self.runs.first()) {
+            (Some(recording), ..) => return recording.replay(observer),
+            (None, Some(failure), _) => failure.counterexample.moment.clone(),
+            (None, None, Some(run)) => {
+                FaultSearch::over_seeds(&Moment { seed: run.seed, ..self.start.clone() }, 1)?.current_run()
             }
-        }
-        if let Some(RunSummary { seed, statistics: Some(statistics @ Statistics { operations: 1.., .. }), .. }) =
-            self.shown_run()
-        {
-            let extent = if self.failure.is_some() { ", up to the violation" } else { "" };
-            out.line(format_args!("\nStatistics of seed {seed}{extent}"))?;
-            print_statistics(statistics, out)?;
-        }
-        let Some(failure) = &self.failure else { return Ok(()) };
-        match &failure.link {
-            Some(fragment) => {
-                let place = if page.is_some() { "in a browser" } else { "after the # of the simulator's URL" };
-                out.line(format_args!(
-                    "\nReplay it with faultline run LINK, or open it {place}. The link contains your code."
-                ))?;
-                out.line(address(page, &link::for_markdown(fragment)))
-            }
-            None => out.line(format_args!(
-                "\nThe program is too large for a link. Repeat this run with --seed {}.",
-                failure.summary.seed
-            )),
-        }
+            (None, None, None) => return Ok(()),
+        };
+        play(&moment, moment.cursor, observer).map(drop)
     }
 
     pub fn to_json(&self, page: Option<&str>) -> Json {
@@ -167,36 +184,12 @@ impl TestResult {
             "unaffected": self.unaffected_runs(),
             "verdict": self.verdict(),
             "reason": self.reason(),
+            "caveats": self.caveats(),
+            "real_time": self.recording.is_some(),
             "statistics": self.shown_run().map(|run| &run.statistics),
             "violation": self.failure.as_ref().map(|failure| failure_as_json(failure, page)),
         })
     }
-}
-
-fn print_failure(failure: &Failure, out: &mut Output) -> Result<(), CliError> {
-    out.line(format_args!("\n{}", failure.counterexample.describe()))?;
-    let sections =
-        [("Evidence".to_owned(), &failure.evidence), (format!("Last log lines of {}", failure.node), &failure.log)];
-    for (title, lines) in sections.iter().filter(|(_, lines)| !lines.is_empty()) {
-        let mut lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
-        if lines.len() > MAX_PRINTED_LINES + 1 {
-            let middle = MAX_PRINTED_LINES / 2..lines.len() - MAX_PRINTED_LINES / 2;
-            let note = format!("  … {} more lines, which --json includes", middle.len());
-            lines.splice(middle, [note]);
-        }
-        out.line(format_args!("\n{title}\n{}", lines.join("\n")))?;
-    }
-    Ok(())
-}
-
-fn print_statistics(statistics: &Statistics, out: &mut Output) -> Result<(), CliError> {
-    let Statistics { operations, ok, failed, unknown, server_messages, .. } = statistics;
-    let per_operation = format_number(statistics.messages_per_op);
-    out.line(format_args!("  operations       {operations} ({ok} ok, {failed} failed, {unknown} unknown)"))?;
-    out.line(format_args!("  server messages  {server_messages} ({per_operation} per operation)"))?;
-    let Some(latency) = statistics.stable_latency else { return Ok(()) };
-    let [median, p95, max] = [latency.median_us, latency.p95_us, latency.max_us].map(|micros| micros / 1_000);
-    out.line(format_args!("  stable latency   median {median} ms, p95 {p95} ms, max {max} ms"))
 }
 
 fn failure_as_json(failure: &Failure, page: Option<&str>) -> Json {
@@ -208,6 +201,6 @@ fn failure_as_json(failure: &Failure, page: Option<&str>) -> Json {
     json
 }
 
-fn address(page: Option<&str>, fragment: &str) -> String {
+pub fn address(page: Option<&str>, fragment: &str) -> String {
     page.map_or_else(|| fragment.to_owned(), |page| link::address(page, fragment))
 }

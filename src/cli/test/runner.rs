@@ -15,9 +15,7 @@ use super::report::{RunSummary, TestResult};
 const SPINNER_INTERVAL: Duration = Duration::from_millis(100);
 
 pub fn run(start: Moment, runs: u32, sharding: &Sharding) -> Result<TestResult, CliError> {
-    if let Some(reason) = Run::new(start.document.clone(), start.seed)?.nothing_to_check() {
-        return Err(CliError::new(format!("there is nothing to check: {reason}")));
-    }
+    require_checks(&Run::new(start.document.clone(), start.seed)?)?;
     let mut search = FaultSearch::over_seeds(&start, runs)?;
     let indices = sharding.indices(runs);
     // It counts simulated time, so that it also moves during a single run.
@@ -48,9 +46,13 @@ pub fn run(start: Moment, runs: u32, sharding: &Sharding) -> Result<TestResult, 
             }),
         }
     }
-    Ok(TestResult { start, shard: sharding.label(), runs: summaries, failure })
+    Ok(TestResult { start, shard: sharding.label(), runs: summaries, failure, recording: None })
 }
 
-fn style(template: &str) -> ProgressStyle {
+pub fn require_checks(run: &Run) -> Result<(), CliError> {
+    run.nothing_to_check().map_or(Ok(()), |reason| Err(CliError::new(format!("there is nothing to check: {reason}"))))
+}
+
+pub fn style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).expect("the template is valid")
 }

@@ -7,6 +7,8 @@ mod error_code;
 mod intern;
 mod json;
 mod node;
+#[cfg(not(target_arch = "wasm32"))]
+mod process;
 pub mod protocol;
 mod services;
 mod state;
@@ -18,12 +20,16 @@ use crate::model::{FixedSetting, KindInfo, System};
 use crate::sim::Naming;
 
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use stdio::{INIT_TIMEOUT, UNKNOWN_DESTINATION};
+pub(crate) use process::{ProcessNode, ProcessOutput};
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use workload::{ConsistencyModel, Statistics, Topology, Workload, WorkloadConfig, statistics};
+pub(crate) use stdio::{INIT_TIMEOUT, MAX_LOGGED_CHARS, MAX_QUOTED_CHARS, NO_INIT_OK, UNKNOWN_DESTINATION};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use workload::{
+    ConsistencyModel, Statistics, Topology, Workload, WorkloadConfig, expected_end, is_under_test, statistics,
+};
 
 /// The kind of the node that hosts all clients.
-const WORKLOAD_KIND: &str = "workload";
+pub(crate) const WORKLOAD_KIND: &str = "workload";
 
 pub(super) const SYSTEM: System = System {
     components: &[

@@ -60,6 +60,12 @@ impl Envelope {
         Envelope { src: src.into(), dest: dest.into(), name, role, body: body.to_string(), location: Unhashed(None) }
     }
 
+    /// Returns the message as a program reads it, without the newline.
+    pub(crate) fn to_line(&self, id: u64) -> String {
+        let (src, dest) = (Value::from(&*self.src), Value::from(&*self.dest));
+        format!(r#"{{"id":{id},"src":{src},"dest":{dest},"body":{}}}"#, self.body)
+    }
+
     pub(crate) fn parse_body(&self) -> Value {
         serde_json::from_str(&self.body).unwrap_or_default()
     }

@@ -20,12 +20,12 @@ const INVALID_JSON: ViolationKind = ViolationKind::new("invalid-json");
 const MALFORMED_MESSAGE: ViolationKind = ViolationKind::new("malformed-message");
 pub(crate) const UNKNOWN_DESTINATION: ViolationKind = ViolationKind::new("unknown-destination");
 const MISSING_IN_REPLY_TO: ViolationKind = ViolationKind::new("missing-in-reply-to");
-const NO_INIT_OK: ViolationKind = ViolationKind::new("no-init-ok");
+pub(crate) const NO_INIT_OK: ViolationKind = ViolationKind::new("no-init-ok");
 
 /// How long a program has to answer `init`.
 pub(crate) const INIT_TIMEOUT: Micros = Micros::secs(10);
-const MAX_QUOTED_CHARS: usize = 200;
-const MAX_LOGGED_CHARS: usize = 1_000;
+pub(crate) const MAX_QUOTED_CHARS: usize = 200;
+pub(crate) const MAX_LOGGED_CHARS: usize = 1_000;
 
 #[derive(Deserialize)]
 #[serde(expecting = "an object")]
@@ -76,8 +76,7 @@ impl Stdio {
 
     pub fn input_line(&mut self, message: &Envelope) -> String {
         self.lines_read += 1;
-        let (src, dest) = (Value::from(&*message.src), Value::from(&*message.dest));
-        format!(r#"{{"id":{},"src":{src},"dest":{dest},"body":{}}}"#, self.lines_read, message.body)
+        message.to_line(self.lines_read)
     }
 
     /// Sends the message in a line of standard output.

@@ -7,6 +7,8 @@ mod config;
 mod consumer;
 mod event;
 mod generator;
+#[cfg(not(target_arch = "wasm32"))]
+mod history;
 mod reply;
 mod request;
 mod statistics;
@@ -14,7 +16,7 @@ mod topology;
 mod value_set;
 
 pub(super) use clients::{Clients, KIND};
-pub(super) use cluster::is_under_test;
+pub(crate) use cluster::is_under_test;
 pub(crate) use config::{ConsistencyModel, Workload, WorkloadConfig};
 pub use event::{Completion, Operation, WorkloadEvent};
 pub(super) use event::{FINISHED, OPERATION_OK};
@@ -22,7 +24,7 @@ pub(super) use generator::MAX_TRANSACTION_LEN;
 pub(crate) use reply::{Outcome, Reply};
 pub(crate) use request::{MicroOp, Request};
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use statistics::{Statistics, statistics};
+pub(crate) use statistics::{Statistics, expected_end, statistics};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use topology::Topology;
 pub(super) use value_set::ValueSet;

@@ -54,6 +54,13 @@ pub(crate) fn statistics(world: &crate::model::World) -> Option<Statistics> {
     world.nodes().find_map(|(_, node)| Some(node.component::<Clients>()?.0?.meter.statistics()))
 }
 
+/// Returns when a world's workload ends, unless its last requests time out.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) fn expected_end(world: &crate::model::World) -> Option<Time> {
+    let (_, config, ()) = world.nodes().find_map(|(_, node)| node.component::<Clients>())?;
+    Some(if config.workload.has_final_reads() { config.final_reads_at() } else { Time::ZERO + config.time_limit })
+}
+
 impl Statistics {
     pub(super) fn lines(&self) -> Vec<(&'static str, String)> {
         let Statistics { ok, failed, unknown, .. } = self;
