@@ -73,9 +73,8 @@ impl<'a> Cluster<'a> {
         command.env(DATA_VARIABLE, folder);
         let sender = OutputSender { node, incarnation: state.counters().boots, channel: self.channel.clone() };
         let size = world.nodes().filter(|(_, node)| is_under_test(node.kind)).count();
-        let process = Process::spawn(command, &sender, size);
-        let mut process = process.map_err(|error| self.executable.start_error(&state.name, &error))?;
-        process.input.write_line(component.init_line.to_string());
+        let process = Process::spawn(command, &sender, size, &component.init_line);
+        let process = process.map_err(|error| self.executable.start_error(&state.name, &error))?;
         self.processes.insert(node, process);
         Ok(())
     }
@@ -87,7 +86,7 @@ impl<'a> Cluster<'a> {
     }
 
     pub fn have_all_sent_messages(&self) -> bool {
-        self.processes.values().all(|process| process.has_sent_message)
+        self.processes.values().all(Process::has_sent_message)
     }
 
     /// Returns whether no process is starting or exiting, either of which may yet be a failure.
@@ -140,7 +139,7 @@ impl Observer for Cluster<'_> {
             let node = record.node;
             match (&record.what, self.processes.get_mut(&node)) {
                 (RecordKind::Arrived { message: Message::Maelstrom(message), .. }, Some(process)) => {
-                    process.input.write_line(message.to_line(record.id.0));
+                    process.write_line(&message.to_line(record.id.0));
                 }
                 (RecordKind::Paused, Some(process)) => process.pause(),
                 (RecordKind::Resumed, Some(process)) => {

@@ -51,8 +51,8 @@ impl InputPipe {
         Ok((input, reader))
     }
 
-    pub fn write_line(&mut self, line: String) {
-        let line: Arc<str> = (line + "\n").into();
+    pub fn write_line(&mut self, line: &str) {
+        let line: Arc<str> = [line, "\n"].concat().into();
         self.queued_bytes += line.len() as u64;
         self.unread.push_back((self.queued_bytes, line.clone()));
         // If the process has closed the pipe, the line stays unread.

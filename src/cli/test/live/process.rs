@@ -8,7 +8,6 @@ use crate::cli::children::ProcessTree;
 use crate::js::StopCause;
 use crate::model::ViolationKind;
 use crate::model::program::{ProgramError, printable};
-use crate::sim::Micros;
 use crate::systems::maelstrom::{INIT_TIMEOUT, MAX_QUOTED_CHARS, NO_INIT_OK, ProcessOutput};
 
 use super::clock::to_duration;
@@ -19,16 +18,18 @@ const PROCESS_EXITED: ViolationKind = ViolationKind::new("process-exited");
 const STOPPED_READING: ViolationKind = ViolationKind::new("stopped-reading");
 
 /// How long input may stay unread. It is just under the clients' timeout, whose failure would hide the cause.
-const READ_TIMEOUT: Micros = Micros::ms(4_500);
+const READ_TIMEOUT: Duration = Duration::from_millis(4_500);
 /// How long to wait for the last output of a process that has exited, if its children keep its streams open.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Process {
     /// It is dropped before `input`, so a process never sees the end of its input.
     tree: ProcessTree,
-    pub input: InputPipe,
+    input: InputPipe,
     pub incarnation: u32,
-    pub has_sent_message: bool,
+    /// Until its first message, the input that follows `init`. A program that handles each line on its own thread could
+    /// otherwise answer a faster peer before it knows its own name.
+    early_input: Option<String>,
     unterminated: Option<String>,
     open_streams: u8,
     /// While it is paused, the output that was still in its pipes, with its size.
@@ -40,14 +41,15 @@ pub struct Process {
 }
 
 impl Process {
-    pub fn spawn(mut command: Command, sender: &OutputSender, cluster_size: usize) -> io::Result<Process> {
-        let (input, stdin) = InputPipe::open()?;
+    pub fn spawn(mut command: Command, sender: &OutputSender, cluster_size: usize, init_line: &str) -> io::Result<Process> {
+        let (mut input, stdin) = InputPipe::open()?;
+input.write_line(init_line);
         command.stdin(stdin).stdout(sender.open_stdout()?).stderr(sender.open_stderr(cluster_size)?);
         Ok(Process {
             tree: ProcessTree::spawn(command)?,
             input,
             incarnation: sender.incarnation,
-            has_sent_message: false,
+            early_input: Some(String::new()),
             unterminated: None,
             open_streams: 2,
             held: None,
@@ -55,6 +57,17 @@ impl Process {
             last_read_at: Duration::ZERO,
             exited_at: None,
         })
+    }
+
+    pub fn has_sent_message(&self) -> bool {
+        self.early_input.is_none()
+    }
+
+    pub fn write_line(&mut self, line: &str) {
+        match &mut self.early_input {
+            Some(lines) => lines.extend([line, "\n"]),
+            None => self.input.write_line(line),
+        }
     }
 
     pub fn pause(&mut self) {
@@ -70,14 +83,15 @@ impl Process {
 
     /// Returns the size of the input and output that the runner holds for it.
     pub fn buffered_bytes(&self) -> usize {
-        self.input.unread_bytes() + self.held.as_ref().map_or(0, |(_, bytes)| *bytes)
+        self.input.unread_bytes() + self.early_input.as_ref().map_or(0, String::len) + self.held.as_ref().map_or(0, |(_, bytes)| *bytes)
     }
 
     /// Returns the output that the simulation should receive now.
     pub fn receive(&mut self, content: Content) -> Option<ProcessOutput> {
         let (size, output) = match content {
             Content::Messages(text) => {
-                (self.has_sent_message, self.unterminated) = (true, None);
+                self.unterminated = None;
+self.early_input.take().unwrap_or_default().lines().for_each(|line| self.input.write_line(line));
                 (text.len(), ProcessOutput::Stdout(text))
             }
             Content::Logs(text) => (text.len(), ProcessOutput::Stderr(text)),
@@ -129,10 +143,10 @@ impl Process {
                 (None, None) => format!("It has not read its standard input.{}", self.quote_unread()),
             };
             (NO_INIT_OK, format!("it did not answer init with init_ok in {INIT_TIMEOUT}. {cause}"))
-        } else if self.age >= self.last_read_at + to_duration(READ_TIMEOUT) {
+        } else if self.age >= self.last_read_at + READ_TIMEOUT {
             let hint = "Look for a deadlock, or a handler that blocks the read loop.";
             let line = if cfg!(unix) { last_read() } else { self.quote_unread() };
-            (STOPPED_READING, format!("it has not read its standard input for {READ_TIMEOUT}. {hint}{line}"))
+            (STOPPED_READING, format!("it has not read its standard input for {} s. {hint}{line}", READ_TIMEOUT.as_secs_f64()))
         } else {
             return Ok(());
         };

@@ -21,8 +21,10 @@ use super::windows::Windows;
 const MAX_RECORDS: u64 = 40_000;
 /// It also counts the messages that are in flight at the edge of a window.
 const MAX_MESSAGES: usize = 40_000;
+/// The limit for a body, and for a log line that is not one of its node's last [`WHOLE_LOG_LINES`].
 const MAX_BODY_CHARS: usize = 300;
 const MAX_EVIDENCE_BODY_CHARS: usize = 20_000;
+const WHOLE_LOG_LINES: usize = 100;
 
 /// A position in the run: a record and its time in microseconds.
 #[derive(Clone, Copy, Serialize)]
@@ -194,6 +196,9 @@ impl<'a> Excerpt<'a> {
         std::mem::take(&mut self.in_flight).values().for_each(|sent| self.add_message(sent, None));
         for (id, node) in (0..).zip(&mut self.nodes) {
             self.tails.of(NodeId(id)).for_each(|line| node.log(line));
+            for line in node.log.iter_mut().rev().skip(WHOLE_LOG_LINES) {
+                line.text = printable(&line.text, MAX_BODY_CHARS);
+            }
         }
         let violation =
             self.violation.map(|found| json!({ "id": found.record.0, "at": found.at.0, "node": found.node.0 }));
