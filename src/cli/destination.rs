@@ -48,6 +48,10 @@ pub fn refuse_overlap(outputs: &[&str], inputs: &[String]) -> Result<(), CliErro
     Ok(())
 }
 
+pub fn create_folder(path: &Path) -> Result<(), CliError> {
+    fs::create_dir_all(path).map_err(|error| cannot_write(path, error))
+}
+
 /// Returns a path's extension in lower case, or an empty string.
 pub fn extension(path: &str) -> String {
     Path::new(path).extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase()

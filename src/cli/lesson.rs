@@ -1,7 +1,7 @@
 //! `faultline lesson`: plays every step of a guided lesson, and checks that it says what happens.
 
 mod names;
-mod runs;
+pub(super) mod runs;
 mod screen;
 mod style;
 

@@ -19,6 +19,7 @@ mod exact_stats;
 mod export;
 mod fault;
 mod film;
+mod grade;
 mod hunt;
 mod input;
 mod interrupt;
@@ -52,6 +53,8 @@ use crate::scenario::{RecordingOptions, Tree};
 use crate::sim::nearest_hint;
 use input::ResolvedInput;
 use output::{CliError, Output};
+
+const INCONCLUSIVE_STATUS: u8 = 3;
 
 /// Simulate distributed systems and their failures from the command line.
 #[derive(Parser)]
@@ -95,6 +98,11 @@ enum Command {
     Hunt(hunt::Args),
     /// Test your own program, in any language, against a Maelstrom workload or an exercise. With -o NAME.html, write a replay
     Test(Box<test::Args>),
+    /// Grade a class's links or code against a challenge or an exercise, as a table, CSV or Gradescope's results.json
+    Grade(Box<grade::Args>),
+    /// Grades one submission, in a child process of `grade`
+    #[command(name = grade::WORKER_COMMAND, hide = true)]
+    GradeWorker,
     /// Generate the website's images and pages from the built-in scenarios
     Site(site::Args),
     /// Create a link to a scenario at a given time, or decode a link
@@ -126,6 +134,7 @@ impl Command {
         match self {
             Command::Film(_) => true,
             Command::Test(_) => test::is_page(path),
+            Command::Grade(args) => args.writes_own_file(path),
             _ => false,
         }
     }
@@ -254,6 +263,8 @@ fn execute(cli: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
         Command::Report(args) => report::main(args, &mut out),
         Command::Hunt(args) => hunt::main(args, &mut out),
         Command::Test(args) => test::main(args, path, &mut out),
+        Command::Grade(args) => grade::main(args, path, &mut out),
+        Command::GradeWorker => grade::work(&mut out),
         Command::Site(args) => site::main(args, &mut out),
         Command::Link(args) => link::main(args, &mut out),
         Command::Check(args) => check::main(args, &mut out),
@@ -277,7 +288,7 @@ pub fn main() -> ExitCode {
         eprintln!(
             "error: a JavaScript node has been stuck in built-in operations for {seconds} s, so the run is inconclusive"
         );
-        std::process::exit(3);
+        std::process::exit(INCONCLUSIVE_STATUS.into());
     });
     let matches = Cli::command().get_matches_from(test::repair_dashes(std::env::args_os().collect()));
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
@@ -285,7 +296,7 @@ pub fn main() -> ExitCode {
         // A reader that closes the pipe early, as `head` does, is not an error.
         Ok(Exit::Success) | Err(CliError::BrokenPipe) => ExitCode::SUCCESS,
         Ok(Exit::Violated) => ExitCode::from(1),
-        Ok(Exit::Inconclusive) => ExitCode::from(3),
+        Ok(Exit::Inconclusive) => ExitCode::from(INCONCLUSIVE_STATUS),
         Err(CliError::Interrupted(signal)) => ExitCode::from(128 + signal),
         Err(CliError::Messages(lines)) => {
             output::print_errors(&lines);

@@ -47,6 +47,8 @@ pub(crate) use host::command::with_default_unit;
 pub use host::status::{EmbedMark, EmbedStatus};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use import::FetchResult;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use import::FetchedCatalog;
 pub use panels::branches::{BranchRow, branch_rows};
 pub use panels::breakpoints::breakpoint_choices;
 pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
@@ -60,6 +62,8 @@ pub use panels::lesson::{
     StepModel, TaskModel, TextSpan, lesson_steps, parse_markup, step_comparison, step_parameters, translatable_texts,
 };
 pub use panels::log::{LogCategory, LogFilter, LogLine, LogRow, latest_events, log_lines, log_rows};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use panels::menu::has_menu_strength;
 pub use panels::menu::{MenuEntry, layout_menu, menu, palette};
 pub use panels::parameters::{FieldModel, ParameterModel, field_model, parameters};
 pub use panels::share::{ShareOption, share_options};

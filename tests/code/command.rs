@@ -5,9 +5,9 @@ use std::fs;
 use faultline::link;
 use faultline::scenario::SimAction;
 use serde_json::json;
-use tempfile::TempDir;
 
-use crate::binary::{CommandResult, run_in};
+use crate::binary::CommandResult;
+use crate::project::Project;
 
 const CHALLENGE_3C: &str = "-w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition";
 const SHORT_BROADCAST: &str = "-w broadcast --node-count 3 --time-limit 4 --rate 10";
@@ -42,30 +42,6 @@ fn echo(before_reply: &str) -> String {
             node.reply(request, {{ type: 'echo_ok', echo: request.body.echo }});
         }});"
     )
-}
-
-/// A folder with a program in main.js.
-struct Project(TempDir);
-
-impl Project {
-    fn new(main: impl AsRef<[u8]>) -> Project {
-        Project(tempfile::tempdir().unwrap()).with("main.js", main)
-    }
-
-    fn with(self, path: &str, content: impl AsRef<[u8]>) -> Project {
-        let path = self.0.path().join(path);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, content).unwrap();
-        self
-    }
-
-    fn run(&self, command: &str) -> CommandResult {
-        run_in(self.0.path(), &command.split_whitespace().collect::<Vec<_>>())
-    }
-
-    fn test(&self, options: &str) -> CommandResult {
-        self.run(&format!("test --js main.js {options}"))
-    }
 }
 
 fn link_of(result: &CommandResult) -> &str {

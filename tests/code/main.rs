@@ -11,6 +11,10 @@ mod length;
 mod command;
 mod course;
 mod editor;
+mod grade;
 mod nodes;
+#[cfg(unix)]
+mod processes;
+mod project;
 mod runtime;
 mod workloads;

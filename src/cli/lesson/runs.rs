@@ -59,12 +59,18 @@ fn play(
     Ok(timeline)
 }
 
-fn outcome(timeline: &Timeline) -> Option<&Outcome> {
-    timeline.run().experiment().and_then(Experiment::outcome)
+/// Plays the test of a fix with these parameter values, as the app does.
+pub fn play_fix(
+    document: &Rc<Document>,
+    index: usize,
+    seed: Option<u64>,
+    changes: &[(String, Value)],
+) -> Result<Timeline, String> {
+    play(document, index, &Variant { seed, delay_seconds: 0.0 }, changes)
 }
 
-fn describe_values(outcome: &Outcome) -> String {
-    outcome.values.iter().map(|(name, value)| format!("{name} = {}", value.text())).collect::<Vec<_>>().join(", ")
+pub fn outcome(timeline: &Timeline) -> Option<&Outcome> {
+    timeline.run().experiment().and_then(Experiment::outcome)
 }
 
 /// Returns why a run does not give the step's result.
@@ -83,10 +89,10 @@ fn why_unexpected(step: &LessonStep, timeline: &Timeline) -> Option<String> {
         _ if !outcome.is_expected => "the answer, the goal or result.when is false".to_owned(),
         _ => return None,
     };
-    Some(format!("{reason} ({})", describe_values(outcome)))
+    Some(format!("{reason} ({})", outcome.describe_values()))
 }
 
-pub fn check(document: &Rc<Document>, index: usize, runs: u32, findings: &mut Findings) {
+pub(super) fn check(document: &Rc<Document>, index: usize, runs: u32, findings: &mut Findings) {
     let step = &document.guided_steps()[index];
     if step.result.is_none() {
         return;
@@ -127,7 +133,7 @@ pub fn check(document: &Rc<Document>, index: usize, runs: u32, findings: &mut Fi
 fn check_unsolved(document: &Rc<Document>, index: usize, findings: &mut Findings) {
     let step = &document.guided_steps()[index];
     let untouched = match step.is_fix() {
-        true => play(document, index, &Variant { seed: None, delay_seconds: 0.0 }, &[]),
+        true => play_fix(document, index, None, &[]),
         false => StepStart::new(document, index, None, &[]).map(|StepStart { mut timeline, .. }| {
             timeline.start_experiment();
             let end: Time = step.start()
@@ -141,9 +147,9 @@ fn check_unsolved(document: &Rc<Document>, index: usize, findings: &mut Findings
         Some(outcome) if outcome.is_expected => {
             findings
                 .problems
-                .push(format!("the challenge is solved without the reader ({})", describe_values(outcome)));
+                .push(format!("the challenge is solved without the reader ({})", outcome.describe_values()));
         }
-        Some(outcome) => findings.notes.push(format!("before the fix: {}", describe_values(outcome))),
+        Some(outcome) => findings.notes.push(format!("before the fix: {}", outcome.describe_values())),
         None => {}
     }
 }

@@ -1,7 +1,7 @@
 //! `faultline test`: tests a user's program against a workload or an exercise. `docs/own-code.md` describes it.
 
 pub(super) mod document;
-mod failure;
+pub(super) mod failure;
 mod history;
 mod imports;
 pub(super) mod live;
@@ -29,7 +29,7 @@ use document::SERVICES;
 use live::Executable;
 use logs::LogOptions;
 use options::WorkloadOptions;
-pub use options::repair_dashes;
+pub use options::{parse_positive, parse_seconds, repair_dashes};
 use report::TestResult;
 use sources::Program;
 

@@ -147,7 +147,7 @@ fn parse_topology(text: &str) -> Result<Topology, String> {
     parse_choice(if text == "tree" { "tree2" } else { text })
 }
 
-fn parse_positive(text: &str) -> Result<f64, &'static str> {
+pub fn parse_positive(text: &str) -> Result<f64, &'static str> {
     text.parse().ok().filter(|number: &f64| number.is_finite() && *number > 0.0).ok_or("expected a number above 0")
 }
 
@@ -165,7 +165,7 @@ fn parse_concurrency(text: &str) -> Result<Concurrency, &'static str> {
     concurrency.ok_or("expected a number of clients, such as 10, or a number per node, such as 2n")
 }
 
-fn parse_seconds(text: &str) -> Result<Micros, String> {
+pub fn parse_seconds(text: &str) -> Result<Micros, String> {
     parse_duration(text, "s", Micros::ms(10)..=Micros::secs(86_400))
 }
 

@@ -105,15 +105,20 @@ impl TestResult {
         self.runs.iter().filter(|run| run.inconclusive.is_some())
     }
 
+    /// Returns the first run that halted, or else the first that is inconclusive.
+    pub fn undecided_run(&self) -> Option<&RunSummary> {
+        self.inconclusive_runs().min_by_key(|run| !run.is_halted)
+    }
+
     /// Explains a verdict that is neither a pass nor a violation.
-    fn reason(&self) -> Option<String> {
+    pub fn reason(&self) -> Option<String> {
         if self.failure.is_some() {
             return None;
         }
         if self.runs.is_empty() {
             return Some(format!("Shard {} has no runs. Increase --runs.", self.shard));
         }
-        let run = self.inconclusive_runs().min_by_key(|run| !run.is_halted)?;
+        let run = self.undecided_run()?;
         Some(format!("Seed {}, {}", run.seed, run.inconclusive.as_ref()?))
     }
 

@@ -30,6 +30,8 @@ pub enum SourceError {
     TypeScript(PathBuf),
     #[error("{0}: with this file, the program exceeds the limit of {MAX_LIST_LEN} files or {MAX_PROGRAM_MB} MB")]
     TooLarge(PathBuf),
+    #[error("{0}: this file is outside the submission. A program with several files must be a folder or a zip archive")]
+    Outside(PathBuf),
 }
 
 impl From<SourceError> for CliError {
@@ -48,12 +50,20 @@ impl Program {
     /// Reads a main file, or a folder's main file, with its imports. An import that names no file is left for the
     /// program to catch, or to fail on at its line.
     pub fn read(path: &Path) -> Result<Program, SourceError> {
+        Program::read_within(path, None)
+    }
+
+    /// Like [`Program::read`], but reads nothing outside `boundary`, the canonical path of a file or a folder.
+    pub fn read_within(path: &Path, boundary: Option<&Path>) -> Result<Program, SourceError> {
         let main = find_main(path)?;
         let mut root = main.parent().unwrap_or(&main).to_owned();
         let (mut files, mut pending, mut bytes) = (BTreeMap::new(), vec![main.clone()], 0);
         while let Some(file) = pending.pop() {
             if files.contains_key(&file) {
                 continue;
+            }
+            if boundary.is_some_and(|boundary| !file.canonicalize().is_ok_and(|file| file.starts_with(boundary))) {
+                return Err(SourceError::Outside(file));
             }
             if file.extension().is_some_and(|extension| extension == "ts" || extension == "mts") {
                 return Err(SourceError::TypeScript(file));
@@ -85,7 +95,7 @@ impl Program {
     }
 }
 
-fn find_main(path: &Path) -> Result<PathBuf, SourceError> {
+pub fn find_main(path: &Path) -> Result<PathBuf, SourceError> {
     let canonical = |path: &Path| path.canonicalize().map_err(|error| SourceError::Unreadable(path.to_owned(), error));
     let found = canonical(path)?;
     if found.is_file() {

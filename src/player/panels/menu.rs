@@ -55,6 +55,23 @@ pub fn menu(player: &Player, target: Target) -> Vec<MenuEntry> {
     }
 }
 
+/// Returns false for an action with a strength that no menu offers, such as a slowdown by 1,000 in an edited link.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) fn has_menu_strength(action: &SimAction, world: &World, document: &Document) -> bool {
+    use SimAction::{Clock, Cores, Disk, Lie, Slow};
+    let entries = match action {
+        Slow { node, .. } | Clock { node, .. } | Disk { node, .. } | Lie { node, .. } | Cores { node, .. } => {
+            world.find(node).map(|id| node_menu(world, document, id))
+        }
+        SimAction::Link { between: (a, b), .. } => {
+            world.find(a).zip(world.find(b)).map(|ends| link_fault_entries(world, document, ends, false))
+        }
+        _ => return true,
+    };
+    let released = action.clone().map_targets(|name| world.to_released(name).to_owned());
+    entries.iter().flatten().any(|entry| matches!(&entry.action, Action::Act(offered) if *offered == released))
+}
+
 fn timed_entry((label, action): (String, Action)) -> MenuEntry {
     MenuEntry { group: String::new(), label, key: None, action, idle: None }
 }

@@ -37,6 +37,12 @@ impl Outcome {
     pub fn satisfies(&self, expression: &str) -> bool {
         is_true(evaluate_with(expression, &self.values))
     }
+
+    #[cfg(not(target_arch = "wasm32"))]
+    pub fn describe_values(&self) -> String {
+        let values = self.values.iter().filter(|(name, _)| name != TARGET_VALUE);
+        values.map(|(name, value)| format!("{name} = {}", value.text())).collect::<Vec<_>>().join(", ")
+    }
 }
 
 /// What a reader's action means to the step.

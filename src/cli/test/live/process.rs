@@ -41,9 +41,14 @@ pub struct Process {
 }
 
 impl Process {
-    pub fn spawn(mut command: Command, sender: &OutputSender, cluster_size: usize, init_line: &str) -> io::Result<Process> {
+    pub fn spawn(
+        mut command: Command,
+        sender: &OutputSender,
+        cluster_size: usize,
+        init_line: &str,
+    ) -> io::Result<Process> {
         let (mut input, stdin) = InputPipe::open()?;
-input.write_line(init_line);
+        input.write_line(init_line);
         command.stdin(stdin).stdout(sender.open_stdout()?).stderr(sender.open_stderr(cluster_size)?);
         Ok(Process {
             tree: ProcessTree::spawn(command)?,
@@ -83,7 +88,9 @@ input.write_line(init_line);
 
     /// Returns the size of the input and output that the runner holds for it.
     pub fn buffered_bytes(&self) -> usize {
-        self.input.unread_bytes() + self.early_input.as_ref().map_or(0, String::len) + self.held.as_ref().map_or(0, |(_, bytes)| *bytes)
+        self.input.unread_bytes()
+            + self.early_input.as_ref().map_or(0, String::len)
+            + self.held.as_ref().map_or(0, |(_, bytes)| *bytes)
     }
 
     /// Returns the output that the simulation should receive now.
@@ -91,7 +98,7 @@ input.write_line(init_line);
         let (size, output) = match content {
             Content::Messages(text) => {
                 self.unterminated = None;
-self.early_input.take().unwrap_or_default().lines().for_each(|line| self.input.write_line(line));
+                self.early_input.take().unwrap_or_default().lines().for_each(|line| self.input.write_line(line));
                 (text.len(), ProcessOutput::Stdout(text))
             }
             Content::Logs(text) => (text.len(), ProcessOutput::Stderr(text)),
@@ -146,7 +153,10 @@ self.early_input.take().unwrap_or_default().lines().for_each(|line| self.input.w
         } else if self.age >= self.last_read_at + READ_TIMEOUT {
             let hint = "Look for a deadlock, or a handler that blocks the read loop.";
             let line = if cfg!(unix) { last_read() } else { self.quote_unread() };
-            (STOPPED_READING, format!("it has not read its standard input for {} s. {hint}{line}", READ_TIMEOUT.as_secs_f64()))
+            (
+                STOPPED_READING,
+                format!("it has not read its standard input for {} s. {hint}{line}", READ_TIMEOUT.as_secs_f64()),
+            )
         } else {
             return Ok(());
         };

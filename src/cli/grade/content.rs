@@ -1,0 +1,160 @@
+//! Finds the link or the code in a submission, and reads nothing outside it.
+
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+use tempfile::TempDir;
+
+use crate::cli::destination::extension;
+use crate::cli::input;
+use crate::cli::output::CliError;
+use crate::cli::test::sources::{Program, SourceError, find_main};
+use crate::link::{self, Builtins, ScenarioCatalog};
+use crate::player::FetchedCatalog;
+use crate::scenario::{Code, Document, RecordingOptions};
+use crate::timeline::Moment;
+
+use super::archive::{self, is_clutter};
+use super::submission::Source;
+
+/// A larger file is not searched for a link.
+const MAX_TEXT_BYTES: u64 = 4 << 20;
+const SCRIPT_EXTENSIONS: [&str; 5] = ["js", "mjs", "cjs", "ts", "mts"];
+const ONE_EACH: &str = "If these are several students' work, name each (FOLDER/*), or list their links in a CSV file";
+
+/// Returns the distinct links in a text, which may be prose, HTML or a browser's shortcut file.
+pub fn find_links(text: &str) -> Vec<&str> {
+    /// A fragment with its URL if it has one. A bare `1.raft` could be a numbered list, so it needs its `#`.
+    static LINK: LazyLock<Regex> = LazyLock::new(|| {
+        let (url, tilde) = (r#"(?:\w+://[^\s#"<>]*)?#"#, r"z?(?:\\?~|%7[Ee])");
+        let start = format!(r"{url}\d+\.|(?:{url}|\b)\d+{tilde}");
+        Regex::new(&format!(r"(?:{start})[\d-]*[a-z][\w.~%\\-]*\w")).expect("the pattern is valid")
+    });
+    let mut seen = std::collections::BTreeSet::new();
+    LINK.find_iter(text).map(|found| found.as_str()).filter(|link| seen.insert(*link)).collect()
+}
+
+fn decode(text: &str, catalog: &dyn ScenarioCatalog) -> Result<Moment, CliError> {
+    // The whole text is tried too, because a mail program may have wrapped the link.
+    let whole = || link::read_with(text, catalog);
+    let mut links = find_links(text);
+    // A student may quote the plain link that the teacher handed out.
+    links.retain(|link| link.contains(['~', '%']) || !text.contains(".k~"));
+    let decoded = match links[..] {
+        [] if text.trim().is_empty() => return Err(CliError::new("the submission is empty")),
+        [] => Ok(whole().map_err(|_| CliError::new("the submission has no Faultline link"))?),
+        [link] => link::read_with(link, catalog).or_else(|error| whole().map_err(|_| error)),
+        _ => return Err(CliError::new(format!("expected 1 link, found {}. {ONE_EACH}", links.len()))),
+    };
+    Ok(decoded.map_err(|error| CliError::new(error.told))?.moment)
+}
+
+impl Source {
+    /// A link may only name the teacher's scenario, if the student opened it with `?src=`.
+    pub fn read_link(&self, assignment: &Document) -> Result<Moment, CliError> {
+        match self {
+            Source::Text(text) => decode(text, &FetchedCatalog(assignment)),
+            Source::Path(path) => decode(&Files::open(path.as_ref())?.text_with_link()?, &FetchedCatalog(assignment)),
+        }
+    }
+
+    /// A link is never resolved against the teacher's scenario here, whose code may be the solution.
+    pub fn read_code(&self, assignment: &Document) -> Result<Code, CliError> {
+        let code = match self {
+            Source::Text(text) => decode(text, &Builtins)?.document.code.clone(),
+            Source::Path(path) => Files::open(path.as_ref())?.code(assignment)?,
+        };
+        code.ok_or_else(|| CliError::new("the submitted scenario has no code"))
+    }
+
+    pub fn find_executable(&self, name: &Path) -> Result<PathBuf, CliError> {
+        match self {
+            Source::Path(path) if Path::new(path).is_dir() => Ok(Path::new(path).join(name)),
+            _ => Err(CliError::new(format!("expected a folder with the executable {}", name.display()))),
+        }
+    }
+}
+
+/// A file, or the content of a folder or an archive.
+struct Files {
+    /// The canonical path of the file, or of the outermost folder that does not just wrap another.
+    root: PathBuf,
+    /// The regular files directly in the root, or the root itself.
+    files: Vec<PathBuf>,
+    _unpacked: Option<TempDir>,
+}
+
+impl Files {
+    fn open(path: &Path) -> Result<Files, CliError> {
+        let unreadable = |error| CliError::from(SourceError::Unreadable(path.to_owned(), error));
+        let (mut root, mut files) = descend(path).map_err(unreadable)?;
+        let mut unpacked = None;
+        if let [file] = &files[..]
+            && has_extension(file, &["zip"])
+        {
+            let folder = unpacked.insert(archive::unpack(file).map_err(unreadable)?);
+            (root, files) = descend(folder.path()).map_err(unreadable)?;
+        }
+        Ok(Files { root, files, _unpacked: unpacked })
+    }
+
+    fn text_with_link(&self) -> Result<String, CliError> {
+        let read = |file: &PathBuf| match file.metadata() {
+            Ok(metadata) if metadata.len() > MAX_TEXT_BYTES => Err(CliError::new("the file is too large for a link")),
+            _ => Ok(input::read(file)?),
+        };
+        match &self.files[..] {
+            [] => Err(CliError::new(format!("expected a file directly in the submission. {ONE_EACH}"))),
+            [file] => read(file),
+            files => Ok(files.iter().filter_map(|file| read(file).ok()).collect::<Vec<_>>().join("\n")),
+        }
+    }
+
+    fn code(&self, assignment: &Document) -> Result<Option<Code>, CliError> {
+        let scripts: Vec<&PathBuf> = self.files.iter().filter(|file| has_extension(file, &SCRIPT_EXTENSIONS)).collect();
+        let expected = assignment.code.iter().map(|code| self.root.join(&code.main)).find(|file| file.is_file());
+        let declared = expected.or_else(|| find_main(&self.root).ok().filter(|_| self.root.is_dir()));
+        let main = match (&declared, &scripts[..], &self.files[..]) {
+            (Some(main), ..) | (None, &[main], _) => main,
+            (None, [], [file]) if has_extension(file, &["json", "toml"]) => {
+                return Ok(input::read_document(&file.to_string_lossy(), &RecordingOptions::default())?.0.code);
+            }
+            (None, [], _) => {
+                let text = self.text_with_link()?;
+                if find_links(&text).is_empty() {
+                    return Err(CliError::new("expected a .js file or a link. Other languages are graded with --bin"));
+                }
+                return Ok(decode(&text, &Builtins)?.document.code.clone());
+            }
+            (None, ..) => {
+                return Err(CliError::new(format!("there are {} scripts, but no main.js. {ONE_EACH}", scripts.len())));
+            }
+        };
+        Ok(Some(Program::read_within(main, Some(&self.root))?.code))
+    }
+}
+
+/// Skips folders that only wrap another, and returns the root and its files. Symbolic links in a folder are left out.
+fn descend(path: &Path) -> std::io::Result<(PathBuf, Vec<PathBuf>)> {
+    let mut root = path.canonicalize()?;
+    if root.is_file() {
+        return Ok((root.clone(), vec![root]));
+    }
+    loop {
+        let entries = root.read_dir()?.flatten().filter(|entry| !is_clutter(&entry.file_name()));
+        let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).filter(|path| !path.is_symlink()).collect();
+        match &paths[..] {
+            [only] if only.is_dir() => root.clone_from(only),
+            _ => {
+                paths.retain(|path| path.is_file());
+                paths.sort_unstable();
+                return Ok((root, paths));
+            }
+        }
+    }
+}
+
+fn has_extension(path: &Path, extensions: &[&str]) -> bool {
+    extensions.contains(&&*extension(&path.to_string_lossy()))
+}

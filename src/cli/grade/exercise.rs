@@ -1,0 +1,69 @@
+//! Grades a program against an exercise, as `faultline test --scenario` does.
+
+use std::path::Path;
+
+use crate::cli::Exit;
+use crate::cli::output::{CliError, Output};
+use crate::cli::search::Sharding;
+use crate::cli::test::live::{self, Executable};
+use crate::cli::test::report::TestResult;
+use crate::cli::test::{document, page, runner};
+use crate::link::ViewState;
+use crate::scenario::{Code, Document};
+use crate::timeline::{Cursor, FaultSearch, Moment};
+
+use super::assignment::Seeds;
+use super::mark::{Mark, Replay, Status};
+
+/// Returns the teacher's scenario with the student's code, at the first seed.
+pub fn start_with(document: &Document, code: &Code, seeds: Seeds) -> Result<Moment, CliError> {
+    Ok(Moment { seed: seeds.first, ..Moment::start_of(&document::with_code(document.clone(), code)?) })
+}
+
+/// Returns a link to the start of a run, with its seed's faults.
+pub fn link_to_start(start: &Moment) -> Option<Replay> {
+    let run = FaultSearch::over_seeds(start, 1).ok()?.current_run();
+    Replay::link(&Moment { cursor: Cursor::default(), ..run }, ViewState::default())
+}
+
+pub fn grade_script(start: Moment, seeds: Seeds, threads: u16) -> Result<Mark, CliError> {
+    let result = runner::run(start, seeds.count, &Sharding { jobs: Some(threads), shard: (1, 1) })?;
+    let replay = match (&result.failure, result.undecided_run()) {
+        (Some(failure), _) => failure.link.clone().map(Replay::Fragment),
+        (None, run) => run.and_then(|run| link_to_start(&Moment { seed: run.seed, ..result.start.clone() })),
+    };
+    let mut mark = Mark { replay, ..mark_of(&result) };
+    if mark.status != Status::Passed && mark.replay.is_none() {
+        mark.reason += " The program is too large for a replay link.";
+    }
+    Ok(mark)
+}
+
+pub fn grade_executable(document: &Document, path: &Path, seeds: Seeds, replay_path: &Path) -> Result<Mark, CliError> {
+    let start = Moment { seed: seeds.first, ..Moment::start_of(&document::without_code(document.clone())) };
+    let result = live::run(&Executable::new(path, &[]), start, seeds.count, &Sharding { jobs: None, shard: (1, 1) })?;
+    let mut mark = mark_of(&result);
+    if result.failure.is_some() {
+        let path = replay_path.to_string_lossy();
+        match Output::new(Some(&path)).and_then(|file| page::write(&result, file)) {
+            Ok(()) => mark.replay = Some(Replay::Page(path.into_owned())),
+            Err(_) => mark.reason += &format!(" The replay could not be written to {path}."),
+        }
+    }
+    Ok(mark)
+}
+
+fn mark_of(result: &TestResult) -> Mark {
+    let status = match result.exit() {
+        Exit::Success => Status::Passed,
+        Exit::Violated => Status::Failed,
+        Exit::Inconclusive => Status::Inconclusive,
+    };
+    let Some(failure) = &result.failure else {
+        let runs = if result.runs.len() == 1 { "1 seed".to_owned() } else { format!("{} seeds", result.runs.len()) };
+        return Mark::new(status, result.reason().unwrap_or(format!("Every property holds with {runs}.")));
+    };
+    let (seed, violation) = (failure.summary.seed, failure.violation());
+    let reason = format!("Seed {seed} violates {}. {} {}", violation.check, violation.told, result.caveats().join(" "));
+    Mark { details: failure.explain(), ..Mark::new(status, reason.trim_end()) }
+}

@@ -1,0 +1,167 @@
+//! Writes the marks as a table, CSV, JSON and Gradescope's `results.json`. Students' text is only text in each.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::{Value as Json, json};
+
+use crate::cli::destination::{create_folder, extension};
+use crate::cli::output::{CliError, Output};
+use crate::cli::test::report::address;
+use crate::model::program::printable;
+
+use super::mark::{Mark, Replay, Status};
+use super::submission::Submission;
+
+const MAX_TABLE_NAME_CHARS: usize = 40;
+const MAX_TABLE_REASON_CHARS: usize = 240;
+const MAX_TEXT_CHARS: usize = 2_000;
+
+pub struct Gradebook<'a> {
+    pub title: String,
+    pub points: f64,
+    pub app_url: Option<&'a str>,
+    pub rows: Vec<(&'a Submission, Mark)>,
+}
+
+/// One path per submission.
+pub struct GradescopeFiles(Vec<PathBuf>);
+
+impl GradescopeFiles {
+    /// Creates the folders, so that an unusable path is reported before any work is done.
+    pub fn create(path: &str, submissions: &[Submission]) -> Result<GradescopeFiles, CliError> {
+        let own_file = |submission: &Submission| Path::new(path).join(&submission.file_name).join("results.json");
+        let paths = match (&*extension(path), submissions.len()) {
+            ("json", 1) => vec![PathBuf::from(path)],
+            ("json", count) => {
+                return Err(CliError::new(format!(
+                    "{path}: Gradescope's file holds one submission, not {count}. Use --gradescope FOLDER for one file each, or --json for all grades"
+                )));
+            }
+            _ => submissions.iter().map(own_file).collect(),
+        };
+        paths.iter().filter_map(|path| path.parent()).try_for_each(create_folder)?;
+        Ok(GradescopeFiles(paths))
+    }
+}
+
+impl Gradebook<'_> {
+    fn score(&self, mark: &Mark) -> f64 {
+        if mark.status == Status::Passed { self.points } else { 0.0 }
+    }
+
+    fn replay(&self, mark: &Mark) -> Option<String> {
+        Some(match mark.replay.as_ref()? {
+            Replay::Fragment(fragment) => address(self.app_url, fragment),
+            Replay::Page(path) => path.clone(),
+        })
+    }
+
+    /// Prints the table. The replay links are long, so they are left out if they were written to `links_path`.
+    pub fn print(&self, links_path: Option<&str>, out: &mut Output) -> Result<(), CliError> {
+        let name = |submission: &Submission| printable(&submission.name, MAX_TABLE_NAME_CHARS);
+        let mut lines = vec![["submission", "result", "score", "reason"].map(str::to_owned)];
+        for (submission, mark) in &self.rows {
+            let reason = printable(&mark.reason, MAX_TABLE_REASON_CHARS);
+            lines.push([name(submission), mark.status.name().to_owned(), self.score(mark).to_string(), reason]);
+            let ignored = describe_ignored(mark).map(|text| printable(&text, MAX_TABLE_REASON_CHARS));
+            lines.extend(ignored.map(|text| [String::new(), String::new(), String::new(), text]));
+        }
+        let width = |column: usize| lines.iter().map(|line| line[column].chars().count()).max().unwrap_or(0);
+        let [name_width, result_width, score_width] = [0, 1, 2].map(width);
+        out.line(format_args!("{}\n", self.title))?;
+        for [name, result, score, reason] in &lines {
+            out.line(format_args!("{name:name_width$}  {result:result_width$}  {score:>score_width$}  {reason}"))?;
+        }
+        let replays = self.rows.iter().filter_map(|(submission, mark)| Some((name(submission), self.replay(mark)?)));
+        let replays: Vec<String> = replays.map(|(name, replay)| format!("{name:name_width$}  {replay}")).collect();
+        match links_path {
+            _ if replays.is_empty() => {}
+            Some(path) => out.line(format_args!("\nThe replay links are in {path}."))?,
+            None => out.line(format_args!("\nReplays\n{}", replays.join("\n")))?,
+        }
+        let totals = Status::ALL.into_iter().filter_map(|status| {
+            let count = self.rows.iter().filter(|(_, mark)| mark.status == status).count();
+            (count > 0).then(|| format!("{count} {}", status.name()))
+        });
+        out.line(format_args!("\n{}", totals.collect::<Vec<_>>().join(", ")))
+    }
+
+    pub fn to_json(&self) -> Json {
+        let submissions = self.rows.iter().map(|(submission, mark)| {
+            json!({
+                "submission": submission.name,
+                "path": submission.path(),
+                "result": mark.status.name(),
+                "score": self.score(mark),
+                "reason": mark.reason,
+                "details": mark.details,
+                "ignored": mark.ignored,
+                "replay": self.replay(mark),
+            })
+        });
+        json!({ "assignment": self.title, "max_score": self.points, "submissions": submissions.collect::<Json>() })
+    }
+
+    pub fn write_csv(&self, mut out: Output) -> Result<(), CliError> {
+        let header = ["submission", "result", "score", "max_score", "reason", "ignored", "replay"].map(str::to_owned);
+        let rows = self.rows.iter().map(|(submission, mark)| {
+            [
+                text_cell(&submission.name),
+                mark.status.name().to_owned(),
+                self.score(mark).to_string(),
+                self.points.to_string(),
+                text_cell(&mark.reason),
+                text_cell(&mark.ignored.join("; ")),
+                self.replay(mark).unwrap_or_default(),
+            ]
+        });
+        let mut builder = csv::WriterBuilder::new();
+        let mut writer =
+            builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF).from_writer(Vec::new());
+        [header].into_iter().chain(rows).try_for_each(|row| writer.write_record(row)).map_err(std::io::Error::from)?;
+        writer.flush()?;
+        // Excel reads UTF-8 only after a byte order mark.
+        if !writer.get_ref().is_ascii() {
+            out.bytes("\u{feff}".as_bytes())?;
+        }
+        out.bytes(writer.get_ref())?;
+        out.finish()
+    }
+
+    pub fn write_gradescope(&self, GradescopeFiles(paths): GradescopeFiles) -> Result<(), CliError> {
+        for ((_, mark), path) in self.rows.iter().zip(paths) {
+            let paragraphs = [
+                Some(mark.reason.clone()),
+                describe_ignored(mark),
+                Some(mark.details.clone()).filter(|details| !details.is_empty()),
+                self.replay(mark).map(|replay| format!("Replay: {replay}")),
+            ];
+            let test = json!({
+                "name": self.title,
+                "name_format": "text",
+                "status": if mark.status == Status::Passed { "passed" } else { "failed" },
+                "score": self.score(mark),
+                "max_score": self.points,
+                "output": paragraphs.into_iter().flatten().collect::<Vec<_>>().join("\n\n"),
+                "output_format": "text",
+            });
+            let mut out = Output::new(Some(&path.to_string_lossy()))?;
+            out.json(&json!({ "score": self.score(mark), "tests": [test] }))?;
+            out.finish()?;
+        }
+        Ok(())
+    }
+}
+
+fn describe_ignored(mark: &Mark) -> Option<String> {
+    (!mark.ignored.is_empty()).then(|| printable(&format!("Ignored: {}.", mark.ignored.join("; ")), MAX_TEXT_CHARS))
+}
+
+/// Puts an apostrophe before text that a spreadsheet would evaluate. Many locales also start a cell after a semicolon.
+fn text_cell(text: &str) -> String {
+    let defuse = |part: &str| {
+        let start = part.trim_start_matches(|c: char| c.is_whitespace() || c == '"');
+        format!("{}{part}", if start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) { "'" } else { "" })
+    };
+    printable(text, MAX_TEXT_CHARS).split_inclusive(';').map(defuse).collect()
+}

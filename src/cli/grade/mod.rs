@@ -1,0 +1,148 @@
+//! `faultline grade`: grades submissions against a challenge or an exercise. `docs/teaching.md` describes it.
+//!
+//! Each submission is read and run in a worker process, so that none can hang or crash the command.
+
+mod archive;
+mod assignment;
+mod challenge;
+mod content;
+mod exercise;
+mod gradebook;
+mod mark;
+mod roster;
+mod submission;
+mod worker;
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+use indicatif::ProgressBar;
+use rayon::prelude::*;
+
+use crate::sim::Micros;
+
+use super::children::OrphanReaper;
+use super::output::{CliError, Output, progress_bar};
+use super::search::RUN_LIMIT;
+use super::{Exit, destination, input, interrupt};
+use assignment::Assignment;
+use gradebook::{Gradebook, GradescopeFiles};
+use mark::Mark;
+use submission::Submission;
+use worker::Job;
+pub use worker::{WORKER_COMMAND, work};
+
+const DEFAULT_TIMEOUT: Micros = Micros::secs(300);
+
+#[derive(clap::Args)]
+#[command(after_help = "Exit status: 0 once every submission is graded, whatever the grades; 2 for invalid input.")]
+pub struct Args {
+    /// A scenario with a challenge or an exercise: a file, a link or a built-in name
+    assignment: String,
+    /// One link, file, folder or zip archive per student, or a single CSV file of names and links
+    #[arg(required = true)]
+    submissions: Vec<OsString>,
+    /// The lesson step to grade, from 1 [default: the only challenge]
+    #[arg(long, value_name = "N")]
+    step: Option<usize>,
+    /// The first seed for an exercise, or of the further seeds for a fix [default: as in the app]
+    #[arg(long, value_parser = input::parse_seed, allow_negative_numbers = true)]
+    seed: Option<u64>,
+    /// The number of those seeds [default: as in the app]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=RUN_LIMIT))]
+    runs: Option<u32>,
+    /// The score of a submission that passes. Any other gets 0
+    #[arg(long, value_name = "N", default_value = "1", value_parser = super::test::parse_positive)]
+    points: f64,
+    /// Write the grades as CSV. -o NAME.csv does the same
+    #[arg(long, value_name = "FILE")]
+    csv: Option<String>,
+    /// Write Gradescope's results: to a .json file for one submission, or else to PATH/STUDENT/results.json
+    #[arg(long, value_name = "PATH")]
+    gradescope: Option<String>,
+    /// Print the grades as JSON
+    #[arg(long)]
+    json: bool,
+    /// The simulator's URL, which makes the replay links full URLs
+    #[arg(long, value_name = "URL")]
+    page: Option<String>,
+    /// The real time that one submission may take [default: 300s, plus the length of the runs for --bin]
+    #[arg(long, value_name = "SECONDS", value_parser = super::test::parse_seconds)]
+    timeout: Option<Micros>,
+    /// Number of cores to use [default: all]
+    #[arg(long, short, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
+    /// For an exercise in any language: run the executable NAME in each submission's folder. It is not sandboxed
+    #[arg(long, value_name = "NAME")]
+    bin: Option<PathBuf>,
+    /// The folder for the replays of failed --bin submissions
+    #[arg(long, value_name = "FOLDER", default_value = "replays", requires = "bin")]
+    replays: PathBuf,
+}
+
+pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exit, CliError> {
+    let assignment = Assignment::read(args)?;
+    let submissions = Submission::list(&args.submissions, &assignment.document.name)?;
+    let outputs: Vec<&str> =
+        [out_path, args.csv.as_deref(), args.gradescope.as_deref()].into_iter().flatten().collect();
+    // The first argument may be a roster, which is no submission itself.
+    let named = [args.assignment.clone(), args.submissions[0].to_string_lossy().into_owned()];
+    let inputs: Vec<String> = submissions.iter().filter_map(Submission::path).chain(named).collect();
+    destination::refuse_overlap(&outputs, &inputs)?;
+    let csv_path = args.csv.as_deref().or(out_path.filter(|path| args.implies_csv(path)));
+    let csv = csv_path.map(|path| Output::new(Some(path))).transpose()?;
+    let gradescope_path = args.gradescope.as_deref().or(out_path.filter(|path| args.implies_gradescope(path)));
+    let gradescope = gradescope_path.map(|path| GradescopeFiles::create(path, &submissions)).transpose()?;
+    if args.bin.is_some() {
+        destination::create_folder(&args.replays)?;
+    }
+
+    let marks = args.grade_all(&assignment, &submissions, &progress_bar(submissions.len() as u64))?;
+    let rows = submissions.iter().zip(marks).collect();
+    let book = Gradebook { title: assignment.title(), points: args.points, app_url: args.page.as_deref(), rows };
+    csv.map_or(Ok(()), |file| book.write_csv(file))?;
+    gradescope.map_or(Ok(()), |files| book.write_gradescope(files))?;
+    match (csv_path, args.json) {
+        (Some("-"), _) => {}
+        (_, true) => out.json(&book.to_json())?,
+        (_, false) => book.print(csv_path.or(gradescope_path), out)?,
+    }
+    Ok(Exit::Success)
+}
+
+impl Args {
+    fn implies_csv(&self, out_path: &str) -> bool {
+        destination::extension(out_path) == "csv" && self.csv.is_none()
+    }
+
+    fn implies_gradescope(&self, out_path: &str) -> bool {
+        destination::extension(out_path) == "json" && self.gradescope.is_none() && !self.json
+    }
+
+    pub fn writes_own_file(&self, out_path: &str) -> bool {
+        self.implies_csv(out_path) || self.implies_gradescope(out_path)
+    }
+
+    fn grade_all(
+        &self,
+        assignment: &Assignment,
+        submissions: &[Submission],
+        progress: &ProgressBar,
+    ) -> Result<Vec<Mark>, CliError> {
+        let pool = rayon::ThreadPoolBuilder::new().num_threads(self.jobs.map_or(0, usize::from));
+        let pool = pool.build().map_err(|error| CliError::new(format!("--jobs: {error}")))?;
+        let timeout = self.timeout.unwrap_or(DEFAULT_TIMEOUT + assignment.real_time());
+        // With fewer submissions than cores, each spreads its seeds over several.
+        let threads = pool.current_num_threads().div_ceil(submissions.len()) as u16;
+        let assignment = assignment.serialize();
+        let grade = |submission: &Submission| {
+            let replay_path = self.replays.join(format!("{}.html", submission.file_name));
+            let job = Job { assignment: assignment.clone(), source: submission.source.clone(), threads, replay_path };
+            job.run_in_worker(timeout).inspect(|_| progress.inc(1))
+        };
+        interrupt::catch();
+        let _orphans = OrphanReaper::start();
+        progress.tick();
+        pool.install(|| submissions.par_iter().with_max_len(1).map(grade).collect())
+    }
+}

@@ -1,0 +1,296 @@
+//! `faultline grade`.
+
+use std::io::{Cursor, Write};
+use std::rc::Rc;
+
+use faultline::link::{self, ViewState};
+use faultline::player::{Action, GuideAction, Player, StepPhase};
+use faultline::scenario::{Document, builtin, builtins};
+use faultline::timeline::Moment;
+use serde_json::{Value, json};
+
+use crate::project::Project;
+
+const ECHO: &str = include_str!("course/write-echo/reference.js");
+const WRONG_ECHO: &str = "const node = require('faultline/node');
+    node.on('echo', (request) => node.reply(request, { type: 'echo_ok', echo: 1 }));";
+
+/// Step 1 is to break it, and step 2 to fix it.
+const LAB: &str = r#"
+name = "lab"
+title = "Lab"
+groups = [
+  { name = "clients", kind = "generator", config = { rate = 20, timeout = "300ms" } },
+  { name = "servers", prefix = "server", kind = "server", count = 3, service_time = { constant = "2ms" } },
+]
+links = [{ between = ["clients", "servers"] }]
+parameters = [
+  { name = "retries", title = "Retries", group = "clients", field = "retries", max = 3 },
+  { name = "rate", title = "Rate", group = "clients", field = "rate" },
+]
+
+[[lesson.steps]]
+title = "Break"
+setup.at = "2s"
+screen.tools = ["kill", "slow"]
+values.errors = { metric = "errors by reason" }
+challenge = { goal = "errors > 5", max_actions = 1, targets = ["servers"], solution = [{ action.kill.node = "server-1" }] }
+result = { text = "Broken.", otherwise = "Not broken." }
+
+[[lesson.steps]]
+title = "Fix"
+setup.at = "2s"
+screen.parameters = ["retries"]
+action = { label = "Test it", script = [{ action.kill.node = "server-1" }] }
+values.errors = { metric = "errors by reason" }
+challenge = { goal = "errors == 0", fix = { retries = 1 } }
+result = { text = "Fixed.", otherwise = "Not fixed." }
+"#;
+const FIX: &str = "https://example.org/?src=lab.json#1~lab.with~retries~3.end";
+
+fn lab() -> Project {
+    Project::new(ECHO).with("lab.toml", LAB)
+}
+
+fn grade(project: &Project, arguments: &str) -> Vec<Value> {
+    project.run(&format!("grade {arguments} --json")).expect(0, &[]).json()["submissions"].as_array().unwrap().clone()
+}
+
+/// Asserts each mark's result, and a text in it.
+#[track_caller]
+fn assert_marks(marks: &[Value], expected: &[(&str, &str, &str)]) {
+    assert_eq!(marks.len(), expected.len());
+    for (mark, (submission, result, text)) in marks.iter().zip(expected) {
+        assert!(mark["result"] == *result && mark.to_string().contains(text), "{submission}: {mark:#}");
+        assert_eq!(mark["score"], f64::from(*result == "passed"));
+        assert_eq!(mark["replay"].is_string(), !matches!(*result, "passed" | "invalid"), "{mark:#}");
+    }
+}
+
+#[track_caller]
+fn assert_grades(project: &Project, assignment: &str, expected: &[(&str, &str, &str)]) -> Vec<Value> {
+    let submissions: Vec<&str> = expected.iter().map(|(submission, ..)| *submission).collect();
+    let marks = grade(project, &format!("{assignment} {}", submissions.join(" ")));
+    assert_marks(&marks, expected);
+    marks
+}
+
+fn start_of(document: Document) -> Moment {
+    Moment {
+        seed: document.seed,
+        document: Rc::new(document),
+        settings: Vec::new(),
+        acts: Vec::new(),
+        cursor: Default::default(),
+    }
+}
+
+fn link_to(document: Document) -> String {
+    link::write(&start_of(document), &ViewState::default()).fragment
+}
+
+#[test]
+fn the_link_that_the_app_shares_for_a_solved_challenge_passes() {
+    let is_sampled = |name: &&str| {
+        crate::length::quick_or_long(false, true)
+            || ["raft", "quorum", "logical-clocks", "specialised-parts", "lease"].contains(name)
+    };
+    for name in builtins().filter(is_sampled) {
+        let document = builtin(name).unwrap();
+        let mut steps = document.lesson.iter().flat_map(|lesson| &lesson.steps);
+        let Some(step) = steps.position(|step| step.challenge.is_some()) else { continue };
+        let untouched = format!("1~{name}.step~{}.end", step + 1);
+        let mut player = Player::from_link(&untouched, true).unwrap();
+        player.offer_lesson(false);
+        player.dispatch(Action::Guide(GuideAction::ShowSolution));
+        for _ in 0..10_000 {
+            if matches!(player.step_phase(), StepPhase::Asking | StepPhase::Running) {
+                player.frame(0.1);
+            }
+        }
+        let (moment, view) = player.share();
+        let solved = link::write(&moment, &view).fragment;
+        assert_grades(
+            &lab(),
+            name,
+            &[(&solved, "passed", r#""ignored":[]"#), (&untouched, "failed", r#""ignored":[]"#)],
+        );
+    }
+}
+
+#[test]
+fn breaking_takes_only_the_allowed_actions() {
+    assert_grades(
+        &lab(),
+        "lab.toml --step 1",
+        &[
+            ("1~lab.kill~server-2~3s.end", "passed", r#""ignored":[]"#),
+            ("1~lab.seed~99.kill~server-2~3s.end", "passed", "another seed"),
+            ("1~lab.kill~server-2~1s.end", "failed", "before the challenge starts"),
+            ("1~lab.kill~servers~3s.end", "failed", "not allowed"),
+            ("1~lab.pause~server-2~3s.end", "failed", "not allowed"),
+            ("1~lab.slow~server-2~1000~3s.end", "failed", "not allowed"),
+            ("1~lab.slow~server-2~10~3s.kill~server-1~4s.end", "failed", "too many actions"),
+            ("1~lab.with~rate~5000.slow~server-2~10~3s.end", "failed", "errors = 0"),
+            ("1~raft.kill~server-2~3s.end", "invalid", "raft"),
+            ("1~lab.kill~server-2~3", "invalid", "link"),
+        ],
+    );
+}
+
+#[test]
+fn fixing_takes_only_the_allowed_parameters_and_reveals_no_solution() {
+    let edited = link_to(Document::from_toml(&LAB.replace("errors == 0", "errors >= 0")).unwrap());
+    let mut wider = start_of(Document::from_toml(&LAB.replace("max = 3", "max = 9")).unwrap());
+    wider.settings.push(("retries".to_owned(), faultline::sim::Value::Number(9.0)));
+    let marks = assert_grades(
+        &lab(),
+        "lab.toml --step 2",
+        &[
+            ("1~lab.with~rate~0.end", "failed", "Parameters: none"),
+            (FIX, "passed", "5 seeds"),
+            ("1~lab.parameter~retries~3~9s.end", "passed", "5 seeds"),
+            (&edited, "failed", "changes to the scenario"),
+            (&link::write(&wider, &ViewState::default()).fragment, "invalid", "at most 3"),
+        ],
+    );
+    let replay = marks[0]["replay"].as_str().unwrap();
+    let decoded = link::read(replay).unwrap();
+    lab().run(&format!("run {replay}")).expect(0, &[&format!("{:016x}", decoded.shown.digest.unwrap())]);
+    let mut challenges =
+        decoded.moment.document.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| &step.challenge);
+    assert!(challenges.all(|challenge| challenge.fix.is_empty() && challenge.solution.is_empty()));
+    assert_grades(&lab(), "lab.toml --step 2 --seed 70 --runs 9", &[(FIX, "passed", "10 seeds")]);
+}
+
+fn zip(files: &[(&str, &str)]) -> Vec<u8> {
+    let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    for (name, text) in files {
+        archive.start_file(*name, zip::write::SimpleFileOptions::default()).unwrap();
+        archive.write_all(text.as_bytes()).unwrap();
+    }
+    archive.finish().unwrap().into_inner()
+}
+
+#[test]
+fn code_is_found_in_every_form_and_only_inside_its_submission() {
+    let with_code = |code: &str| {
+        let mut document = builtin("write-echo").unwrap();
+        document.code.as_mut().unwrap().files.insert("main.js".to_owned(), code.to_owned());
+        document.checks.truncate(1);
+        link_to(document)
+    };
+    let project = lab()
+        .with("a/echo.js", ECHO)
+        .with(
+            "b.zip",
+            zip(&[("lab/main.js", "require('./lib/e')"), ("lab/lib/e.js", ECHO), ("__MACOSX/x", ""), ("../x", "")]),
+        )
+        .with("c.html", format!("<a href=\"https://example.org/#{0}\">https://example.org/#{0}</a>.", with_code(ECHO)))
+        .with("d.js", "require('./main.js')")
+        .with("e/package.json", r#"{"main": "../main.js"}"#)
+        .with("f.js", "for (;;);")
+        .with("g.js", "let let")
+        .with("h.zip", "cut short")
+        .with("i.pdf", [0; 99]);
+    let marks = assert_grades(
+        &project,
+        "write-echo --runs 2",
+        &[
+            (&with_code(WRONG_ECHO), "failed", "same-echo"),
+            ("main.js", "passed", "2 seeds"),
+            ("a", "passed", ""),
+            ("b.zip", "passed", ""),
+            ("c.html", "passed", ""),
+            ("d.js", "invalid", "outside the submission"),
+            ("e", "invalid", "outside the submission"),
+            ("f.js", "failed", "f.js:1"),
+            ("g.js", "failed", "SyntaxError"),
+            ("h.zip", "invalid", "cannot be read"),
+            ("i.pdf", "invalid", "text"),
+        ],
+    );
+    project.run(&format!("run {}", marks[0]["replay"].as_str().unwrap())).expect(1, &["same-echo"]);
+}
+
+#[test]
+fn a_submission_that_takes_too_long_does_not_stop_the_others() {
+    let expected = [("main.js", "timeout", "did not finish in 5s"), ("wrong.js", "failed", "same-echo")];
+    assert_grades(&lab().with("wrong.js", WRONG_ECHO), "write-echo --runs 1000000 --timeout 5 --jobs 1", &expected);
+}
+
+#[test]
+#[cfg(unix)]
+fn executables_run_only_on_request_and_links_out_of_a_folder_are_not_followed() {
+    let project = lab()
+        .with_executable("class/a/run", &format!("#!/usr/bin/env node\n{}", include_str!("programs/process.cjs")))
+        .with_executable("class/b/run", "#!/bin/sh\necho oops >&2; exit 1")
+        .with("class/c/notes", "");
+    std::os::unix::fs::symlink("../../main.js", project.0.path().join("class/c/main.js")).unwrap();
+    let unrequested = [("a", "invalid", "--bin"), ("b", "invalid", "--bin"), ("c", "invalid", "outside")];
+    assert_marks(&grade(&project, "write-echo class/*"), &unrequested);
+    let expected = [("a", "passed", "1 seed"), ("b", "failed", "replays/b.html"), ("c", "invalid", "no such file")];
+    assert_marks(&grade(&project, "write-echo class/* --bin run --runs 1"), &expected);
+    assert!(project.read("replays/b.html").contains("oops"));
+}
+
+#[test]
+fn a_roster_reads_the_same_in_every_dialect() {
+    let plain = format!("Time,Name,Link\n9:00,Zoë,{FIX}\n9:05,B,main.js\n9:10,C,\n");
+    let utf16: Vec<u8> =
+        format!("\u{feff}{}", plain.replace(',', "\t")).encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let titled = format!("\u{feff}Student answers,,\n\n{plain},,\n").replace(',', ";").replace('\n', "\r\n");
+    let headless = format!("{FIX},Zoë\nmain.js,B\n,C");
+    for roster in [plain.as_bytes(), &utf16, titled.as_bytes(), headless.as_bytes()] {
+        let marks = grade(&lab().with("class.csv", roster), "lab.toml --step 2 class.csv");
+        assert_marks(
+            &marks,
+            &[("Zoë", "passed", ""), ("B", "invalid", "no Faultline link"), ("C", "invalid", "empty")],
+        );
+        assert_eq!(marks.iter().map(|mark| &mark["submission"]).collect::<Vec<_>>(), ["Zoë", "B", "C"]);
+    }
+}
+
+#[test]
+fn names_stay_text_in_every_output() {
+    let roster = format!("name,link\n=1+1,{FIX}\n\"a\"\",\u{7}b;@c\",{FIX}\n../x,1~lab.end\n../X,{FIX}\n");
+    let project = lab().with("class.csv", roster);
+    let command =
+        "grade lab.toml --step 2 class.csv --points 2.5 -o grades.csv --gradescope out --page https://example.org/";
+    assert!(!project.run(command).expect(0, &["3 passed, 1 failed"]).stdout.contains('\u{7}'));
+    let rows: Vec<_> =
+        csv::Reader::from_reader(project.read("grades.csv").as_bytes()).into_records().map(Result::unwrap).collect();
+    let cells: Vec<_> = rows.iter().map(|row| (&row[0], &row[2])).collect();
+    assert_eq!(cells, [("'=1+1", "2.5"), ("a\", b;'@c", "2.5"), ("../x", "0"), ("../X", "2.5")]);
+    let results = |path: &str| serde_json::from_str::<Value>(&project.read(path)).unwrap();
+    assert_eq!(results("out/_X-2/results.json")["score"], 2.5);
+    let test = &results("out/_x/results.json")["tests"][0];
+    assert_eq!(
+        json!([test["status"], test["score"], test["max_score"], test["output_format"]]),
+        json!(["failed", 0.0, 2.5, "text"])
+    );
+    assert!(
+        rows[2][6].starts_with("https://example.org/#1z~lab")
+            && test["output"].as_str().unwrap().ends_with(&rows[2][6])
+    );
+    project.run("grade write-echo main.js --runs 1 --gradescope results.json").success();
+    assert_eq!(results("results.json")["score"], 1.0);
+}
+
+#[test]
+fn mistakes_of_the_teacher_stop_the_command() {
+    let project =
+        lab().with("class.csv", format!("a,{FIX}")).with("empty.csv", "a,b").with("two.csv", format!("{FIX},{FIX}"));
+    for (arguments, text) in [
+        ("lab.toml main.js", "--step 1 or --step 2"),
+        ("raft --step 1 main.js", "--step 6"),
+        ("raft --seed 5 main.js", "own seed"),
+        ("raft missing.txt", "no submission \"missing.txt\""),
+        ("raft empty.csv", "no cell has a link"),
+        ("raft two.csv", "columns 1 and 2"),
+        ("raft class.csv --csv class.csv", "is the input"),
+        ("raft main.js class.csv --gradescope results.json", "one submission, not 2"),
+    ] {
+        project.run(&format!("grade {arguments}")).expect(2, &[text]);
+    }
+}
