@@ -1,5 +1,5 @@
-# Tests every push. A tag such as v0.1.0 also creates a release and deploys the site to GitHub Pages, with the last build of
-# each earlier engine. docs/hosting.md lists the repository settings that this needs.
+# Tests every push. A tag such as v0.1.0 also creates a release with the command line's binaries, and deploys the site to
+# GitHub Pages, with the last build of each earlier engine. docs/hosting.md lists the repository settings that this needs.
 name: CI
 on:
   push:
@@ -38,9 +38,60 @@ jobs:
       - run: rustup toolchain install "$RUST" --profile minimal --component clippy,rustfmt && rustup default "$RUST"
       - run: make test
 
+  binaries:
+    if: github.ref_type == 'tag'
+    strategy:
+      matrix:
+        include:
+          - { target: x86_64-unknown-linux-gnu, os: ubuntu-latest }
+          - { target: aarch64-unknown-linux-gnu, os: ubuntu-24.04-arm }
+          - { target: aarch64-apple-darwin, os: macos-latest }
+          - { target: x86_64-apple-darwin, os: macos-latest }
+          - { target: x86_64-pc-windows-gnu, os: ubuntu-latest }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    env:
+      TARGET: ${{ matrix.target }}
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUST" --profile minimal --target "$TARGET" && rustup default "$RUST"
+      - if: contains(matrix.target, 'windows')
+        run: sudo apt-get update && sudo apt-get install --yes gcc-mingw-w64-x86-64-win32
+      - run: sh tools/release-cli.sh "$TARGET" archives
+      - uses: actions/upload-artifact@v4
+        with:
+          name: faultline-${{ matrix.target }}
+          path: archives
+          overwrite: true
+
+  try-binaries:
+    needs: binaries
+    strategy:
+      matrix:
+        include:
+          - { target: x86_64-unknown-linux-gnu, os: ubuntu-latest }
+          - { target: aarch64-unknown-linux-gnu, os: ubuntu-24.04-arm }
+          - { target: aarch64-apple-darwin, os: macos-latest }
+          - { target: x86_64-pc-windows-gnu, os: windows-latest }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - uses: actions/download-artifact@v4
+        with:
+          name: faultline-${{ matrix.target }}
+      - shell: bash
+        run: |
+          if [ "$RUNNER_OS" = Windows ]; then unzip -o faultline-*.zip; else tar -xzf faultline-*.tar.gz; fi
+          ./faultline test -w broadcast --time-limit 5 --rate 20 --nemesis partition,kill --bin node tests/code/programs/process.cjs durable
+          ./faultline grade write-echo tests/code/course/write-echo/reference.js | grep -x '1 passed'
+
   publish:
     if: github.ref_type == 'tag'
-    needs: test
+    needs: [test, try-binaries]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     permissions:
@@ -57,12 +108,18 @@ jobs:
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - name: Archive
         run: make release
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: faultline-*
+          merge-multiple: true
+          path: target/release-files
       - name: Release
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
           cd target/release-files
-          gh release create "$GITHUB_REF_NAME" ./*.tar.gz SHA256SUMS --title "$GITHUB_REF_NAME" --notes-file notes.md --verify-tag
+          sha256sum faultline-* >SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" faultline-* SHA256SUMS --title "$GITHUB_REF_NAME" --notes-file notes.md --verify-tag
       - name: The page, which knows its address
         env:
           SITE: ${{ vars.SITE }}
