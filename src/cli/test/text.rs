@@ -35,9 +35,13 @@ impl TestResult {
         let Statistics { operations, ok, failed, unknown, server_messages, .. } = statistics;
         let extent = if self.failure.is_some() { ", up to the violation" } else { "" };
         let per_operation = format_number(statistics.messages_per_op);
+        let pending = match operations - ok - failed - unknown {
+            0 => String::new(),
+            count => format!(", {count} pending"),
+        };
         let mut lines = vec![
             format!("Statistics of seed {}{extent}", run.seed),
-            format!("  operations       {operations} ({ok} ok, {failed} failed, {unknown} unknown)"),
+            format!("  operations       {operations} ({ok} ok, {failed} failed, {unknown} unknown{pending})"),
             format!("  server messages  {server_messages} ({per_operation} per operation)"),
         ];
         if let Some(latency) = statistics.stable_latency {

@@ -112,7 +112,9 @@ pub struct Excerpt<'a> {
 
 impl<'a> Excerpt<'a> {
     pub fn new(evidence: Vec<RecordId>, violation: Option<&'a Violation>, last_record: RecordId) -> Excerpt<'a> {
-        let anchors = evidence.iter().copied().chain(violation.map(|violation| violation.record)).chain([last_record]);
+        // The page opens at the violation, or else at the start.
+        let opening = violation.map(|violation| violation.record).unwrap_or_default();
+        let anchors = evidence.iter().copied().chain([opening, last_record]);
         let windows = Windows::around(anchors, last_record, MAX_RECORDS);
         let (bounds, nodes, in_flight, messages, states, tails) = Default::default();
         let is_whole = windows.cover_all(last_record);

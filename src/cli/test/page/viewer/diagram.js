@@ -7,6 +7,8 @@ import { eventIndex, events, messageStyle, partitionPoint, run, seconds, shownNo
 /** @import { Message, Position, RunEvent } from "./run.js" */
 
 const NAME_WIDTH = 60;
+/** The room for the violation's label, in pixels. */
+const END_MARGIN = 80;
 const AXIS_HEIGHT = 22;
 const TICK_SPACING = 110;
 const PIXELS_PER_EVENT = 16;
@@ -29,6 +31,13 @@ export class Diagram {
   span = 1;
   /** Without latency, the messages of one operation would coincide on a time axis. */
   isEven = medianLatency === 0;
+  /** @type {number | null} The node whose messages are drawn besides the evidence, or null for all nodes. */
+  onlyNode = null;
+
+  /** Whether the last drawing had too many messages to tell apart. */
+  get isCrowded() {
+    return this.#arrows.length > 4 * MAX_OPAQUE_MESSAGES;
+  }
 
   get #width() {
     return this.#area.width - NAME_WIDTH;
@@ -52,7 +61,7 @@ export class Diagram {
 
   /** @param {Position} center */
   resetZoom(center) {
-    this.span = this.isEven ? this.#width / PIXELS_PER_EVENT : 8 * medianLatency || 1e6;
+    this.span = this.isEven ? this.#width / PIXELS_PER_EVENT : 5 * medianLatency || 1e6;
     this.zoom(1, center);
   }
 
@@ -62,7 +71,7 @@ export class Diagram {
    */
   zoom(factor, center) {
     const length = this.coordinate(events[events.length - 1]) - this.coordinate(events[0]);
-    this.span = clamp(this.span / factor, this.isEven ? 8 : 1_000, 1.2 * length);
+    this.span = clamp(this.span / factor, this.isEven ? 8 : 1_000, 1.5 * length);
     this.#scrollTo(this.coordinate(center) - this.span / 2);
   }
 
@@ -72,7 +81,7 @@ export class Diagram {
    */
   reveal(position) {
     const at = this.coordinate(position);
-    this.#scrollTo(clamp(this.#start, at - 0.9 * this.span, at - 0.1 * this.span));
+    this.#scrollTo(clamp(this.#start, at - (1 - END_MARGIN / this.#width) * this.span, at - 0.1 * this.span));
   }
 
   /** @param {number} pixels */
@@ -83,7 +92,7 @@ export class Diagram {
   /** @param {number} start */
   #scrollTo(start) {
     const [first, last] = [events[0], events[events.length - 1]].map((event) => this.coordinate(event));
-    this.#start = clamp(start, first - 0.04 * this.span, last - 0.88 * this.span);
+    this.#start = clamp(start, first - 0.04 * this.span, last - (1 - END_MARGIN / this.#width) * this.span);
   }
 
   /**
@@ -127,7 +136,7 @@ export class Diagram {
     if (run.violation) {
       const [x, y] = [this.#x(run.violation), this.#y(run.violation.node)];
       shape(svg, "circle", { class: "cross", cx: x, cy: y, r: 7 });
-      shape(svg, "text", { class: "label alert", x, y: y + (y + 22 < this.#area.height ? 16 : -16) }, "violation");
+      shape(svg, "text", { class: "label alert beside", x: x + 11, y }, "violation");
     }
     shape(svg, "rect", { width: NAME_WIDTH, height: this.#area.height - 4, fill: "var(--panel)" });
     for (const node of shownNodes) shape(svg, "text", { x: 10, y: this.#y(node) }, run.nodes[node].name);
@@ -183,6 +192,8 @@ export class Diagram {
     const [plain, bold, last] = [new Strokes(), new Strokes(), events[events.length - 1]];
     this.#arrows = [];
     for (const message of run.messages) {
+      const emphasis = message === current ? "current" : provingMessages.has(message) ? "evidence" : "";
+      if (!emphasis && ![null, message.from, message.to].includes(this.onlyNode)) continue;
       const { sent, end, due, lost } = message;
       const [left, right] = [this.#x(sent), this.#x(end ?? last)];
       if (right < NAME_WIDTH || left > this.#area.width) continue;
@@ -191,14 +202,13 @@ export class Diagram {
       const rise = this.#y(message.to) - from.y;
       // A loss is marked just short of the receiver, so that it never lies on a third node's line.
       const to = { x: right, y: from.y + (lost ? rise - 8 * Math.sign(rise) : rise * covered) };
-      const emphasis = message === current ? "current" : provingMessages.has(message) ? "evidence" : "";
       const [strokes, style] = [emphasis ? bold : plain, `${lost ? "lost" : messageStyle(message)} ${emphasis}`];
       if (end && !lost) strokes.arrow(style, from, to);
       else strokes.line(style, from, to);
       if (lost) strokes.cross(to);
       this.#arrows.push({ message, from, to });
     }
-    plain.appendTo(this.#svg, clamp(MAX_OPAQUE_MESSAGES / this.#arrows.length, 0.2, 0.8));
+    plain.appendTo(this.#svg, clamp(MAX_OPAQUE_MESSAGES / this.#arrows.length, 0.35, 0.8));
     bold.appendTo(this.#svg);
     this.#drawLabels(current);
   }

@@ -29,6 +29,8 @@ function render() {
   byId("play").textContent = playback ? "Pause" : "Play";
   evidenceButtons.forEach((element, index) => (element.ariaPressed = String(run.evidence[index].id === event.id)));
   drawCluster(event, logPanel.node);
+  byId("filter-node").textContent = run.nodes[logPanel.node].name;
+  diagram.onlyNode = inputById("filter").checked ? logPanel.node : null;
   diagram.draw(event);
   logPanel.draw(event);
 }
@@ -55,6 +57,8 @@ function jumpTo(target) {
   logPanel.select(target.node ?? events[eventIndex(target)].node);
   diagram.zoom(1, target);
   seek(eventIndex(target));
+  inputById("filter").checked ||= diagram.isCrowded;
+  render();
 }
 
 function play() {
@@ -89,6 +93,7 @@ function connectControls() {
   byId("failure").onclick = () => run.violation && jumpTo(run.violation);
   byId("zoom-in").onclick = () => zoom(2);
   byId("zoom-out").onclick = () => zoom(0.5);
+  byId("filter").onchange = render;
   inputById("even").checked = diagram.isEven;
   inputById("even").onchange = () => {
     diagram.isEven = inputById("even").checked;

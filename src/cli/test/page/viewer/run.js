@@ -59,7 +59,7 @@ export const stateAt = ({ id }) => run.states.findLast((state) => state.id <= id
 export function describeState({ statuses, cuts }) {
   const faults = Object.entries(statuses).map(([node, status]) => `${run.nodes[Number(node)].name} ${status}`);
   if (cuts.length > 0) faults.push(`${cuts.length} ${cuts.length === 1 ? "link" : "links"} cut`);
-  return faults.join(", ") || "no faults";
+  return faults.join(", ") || "no active fault";
 }
 
 /** @param {RunEvent} event */
