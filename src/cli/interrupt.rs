@@ -1,33 +1,42 @@
 //! Turns Ctrl+C and SIGTERM into an error, so that a command ends its children and removes its temporary files.
 
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
-
-use signal_hook::consts::{SIGINT, SIGTERM};
-use signal_hook::flag;
+use std::sync::{Once, OnceLock};
+use std::time::Duration;
 
 use super::output::CliError;
 
-/// The signal that was received, or 0.
-static RECEIVED: OnceLock<Arc<AtomicUsize>> = OnceLock::new();
+/// After this time the command exits without cleaning up. It may be blocked on its output, for example.
+const GRACE_PERIOD: Duration = Duration::from_secs(3);
 
-/// Catches the signals from now on, so the command must call [`check`] regularly. A second Ctrl+C ends it at once.
+static EXIT_STATUS: OnceLock<u8> = OnceLock::new();
+
+/// Catches the signals from now on, so the command must call [`check`] regularly. If they cannot be caught, they keep
+/// their default action, which also ends the children.
 pub fn catch() {
-    RECEIVED.get_or_init(|| {
-        let (received, is_repeated) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
-        // A signal that cannot be caught keeps its default action, which also ends the children.
-        let _ = flag::register_conditional_default(SIGINT, is_repeated.clone());
-        let _ = flag::register(SIGINT, is_repeated);
-        for signal in [SIGINT, SIGTERM] {
-            let _ = flag::register_usize(signal, received.clone(), signal as usize);
-        }
-        received
-    });
+    static INSTALL: Once = Once::new();
+    INSTALL.call_once(install);
 }
 
 pub fn check() -> Result<(), CliError> {
-    match RECEIVED.get().map_or(0, |received| received.load(Ordering::Relaxed)) {
-        0 => Ok(()),
-        signal => Err(CliError::Interrupted(signal as u8)),
+    EXIT_STATUS.get().map_or(Ok(()), |status| Err(CliError::Interrupted(*status)))
+}
+
+#[cfg(unix)]
+fn install() {
+    use signal_hook::consts::{SIGINT, SIGTERM};
+    if let Ok(mut signals) = signal_hook::iterator::Signals::new([SIGINT, SIGTERM]) {
+        std::thread::spawn(move || signals.forever().for_each(on_signal));
     }
+}
+
+#[cfg(windows)]
+fn install() {
+    const SIGINT: i32 = 2;
+    let _ = ctrlc::set_handler(|| on_signal(SIGINT));
+}
+
+fn on_signal(signal: i32) {
+    let status = *EXIT_STATUS.get_or_init(|| 128 + signal as u8);
+    std::thread::sleep(GRACE_PERIOD);
+    std::process::exit(status.into());
 }

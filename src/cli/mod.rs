@@ -297,7 +297,7 @@ pub fn main() -> ExitCode {
         Ok(Exit::Success) | Err(CliError::BrokenPipe) => ExitCode::SUCCESS,
         Ok(Exit::Violated) => ExitCode::from(1),
         Ok(Exit::Inconclusive) => ExitCode::from(INCONCLUSIVE_STATUS),
-        Err(CliError::Interrupted(signal)) => ExitCode::from(128 + signal),
+        Err(CliError::Interrupted(status)) => ExitCode::from(status),
         Err(CliError::Messages(lines)) => {
             output::print_errors(&lines);
             ExitCode::from(2)

@@ -19,7 +19,7 @@ pub enum CliError {
     Messages(Vec<String>),
     /// The reader closed the output pipe.
     BrokenPipe,
-    /// The command received this signal.
+    /// The command received a signal, and exits with this status.
     Interrupted(u8),
 }
 

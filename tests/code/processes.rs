@@ -173,7 +173,8 @@ fn no_descendant_outlives_the_command() {
             start(&project, if signal.is_some() { "--nemesis pause -o run.html" } else { "--time-limit 1" });
         if let Some(signal) = signal {
             wait_until("the node and its child are paused", || states(&project).matches('T').count() >= 2);
-            kill_process(Pid::from_child(&command), *signal).unwrap();
+            // `timeout` sends its signal twice.
+            (0..2).for_each(|_| kill_process(Pid::from_child(&command), *signal).unwrap());
         }
         assert_eq!(command.wait().unwrap().code(), *code);
         assert_eq!(project.read("pids").split(' ').count(), 3);
