@@ -6,7 +6,7 @@ use crate::link::{self, DecodedLink, SelectedItem, ViewState};
 use crate::sim::{Micros, Value};
 use crate::timeline::{Cursor, DocumentSource, Moment};
 
-use super::output::{CliError, Output, to_json};
+use super::output::{CliError, Output, address, to_json};
 use super::play::{MessageCounts, play, warn_of_skipped};
 use super::{Exit, ScenarioArgs, convert, input};
 
@@ -17,6 +17,12 @@ pub struct Args {
     /// The time to link to, such as 12s [default: the link's time, or 0]
     #[arg(long, value_name = "TIME", value_parser = input::parse_duration)]
     at: Option<Micros>,
+    /// The lesson step at which the link opens, from 1
+    #[arg(long, value_name = "N")]
+    step: Option<u32>,
+    /// The simulator's URL, which makes the link a full URL
+    #[arg(long, value_name = "URL")]
+    page: Option<String>,
     /// Print the link's contents as JSON. This is the default if the input is a link and no option changes it
     #[arg(long)]
     json: bool,
@@ -33,7 +39,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         out.text(&convert::to_toml(&moment.document)?)?;
         return Ok(Exit::Success);
     }
-    let changed = args.at.is_some() || args.scenario.has_overrides();
+    let changed = args.at.is_some() || args.step.is_some() || args.page.is_some() || args.scenario.has_overrides();
     if let Some(decoded) = decoded.as_ref().filter(|_| !changed) {
         out.json(&as_json(decoded))?;
         return Ok(Exit::Success);
@@ -46,6 +52,14 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let mut view =
         decoded.map_or_else(ViewState::default, |decoded| ViewState { from: None, ..decoded.shown.without_history() });
     view.digest = Some(run.digest());
+    if let Some(step) = args.step {
+        let count = moment.document.lesson.as_ref().map_or(0, |lesson| lesson.steps.len());
+        if !(1..=count).contains(&(step as usize)) {
+            return Err(CliError::new(format!("--step: there is no step {step}; the lesson has {count}")));
+        }
+        // The step sets up a run of its own.
+        (view.step, view.digest) = (Some(step), None);
+    }
     if args.at.is_some() {
         // A link to a specific time opens paused. Only a link to the start plays automatically.
         view.playing = moment.cursor == Cursor::default();
@@ -61,7 +75,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         // Decode the link again, so that the output is what its recipient gets.
         out.json(&as_json(&link::read(&link.fragment).map_err(|error| CliError::new(error.told))?))?;
     } else {
-        out.line(link.fragment)?;
+        out.line(address(args.page.as_deref(), &link.fragment))?;
     }
     Ok(Exit::Success)
 }

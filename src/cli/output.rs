@@ -140,6 +140,11 @@ pub fn to_json(value: &dyn Schema) -> serde_json::Value {
     serde_json::json!(value.to_tree())
 }
 
+/// Returns a link's full URL if the simulator's is known, and else its fragment.
+pub fn address(page: Option<&str>, fragment: &str) -> String {
+    page.map_or_else(|| fragment.to_owned(), |page| crate::link::address(page, fragment))
+}
+
 /// Formats rows as columns two spaces apart. The first column is left-aligned, and the others are right-aligned.
 pub fn format_table(rows: &[Vec<String>]) -> String {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);

@@ -253,3 +253,14 @@ fn invalid_input_is_refused_with_its_cause() {
         project.run(&format!("test --js {path}")).expect(2, &[path, cause]);
     }
 }
+
+#[test]
+fn a_reply_with_the_wrong_id_is_part_of_the_evidence() {
+    let project = Project::new(echo("request.body.msg_id += ''"));
+    project.test(SHORT_ECHO).expect(1, &["no reply before the timeout", r#""in_reply_to":"1""#]);
+}
+
+#[test]
+fn a_script_in_another_language_is_pointed_to_bin() {
+    Project::new("").with("main.py", "import sys").run("test --js main.py").expect(2, &["--bin"]);
+}

@@ -119,6 +119,15 @@ fn the_link_that_the_app_shares_for_a_solved_challenge_passes() {
 }
 
 #[test]
+fn a_handout_link_opens_at_its_challenge() {
+    let result = lab().run("link lab.toml --step 2 --page https://example.org/");
+    let mut player = Player::from_link(result.success().strip_prefix("https://example.org/#").unwrap(), true).unwrap();
+    player.offer_lesson(false);
+    assert_eq!(player.guided_step().unwrap().title, "Fix");
+    lab().run("link lab.toml --step 3").expect(2, &["no step 3"]);
+}
+
+#[test]
 fn breaking_takes_only_the_allowed_actions() {
     assert_grades(
         &lab(),
@@ -132,6 +141,7 @@ fn breaking_takes_only_the_allowed_actions() {
             ("1~lab.slow~server-2~1000~3s.end", "failed", "not allowed"),
             ("1~lab.slow~server-2~10~3s.kill~server-1~4s.end", "failed", "too many actions"),
             ("1~lab.with~rate~5000.slow~server-2~10~3s.end", "failed", "errors = 0"),
+            ("1~lab.step~2.end", "invalid", "step 2, not 1"),
             ("1~raft.kill~server-2~3s.end", "invalid", "raft"),
             ("1~lab.kill~server-2~3", "invalid", "link"),
         ],
@@ -163,6 +173,27 @@ fn fixing_takes_only_the_allowed_parameters_and_reveals_no_solution() {
     assert_grades(&lab(), "lab.toml --step 2 --seed 70 --runs 9", &[(FIX, "passed", "10 seeds")]);
 }
 
+#[test]
+fn a_partition_has_two_sides_at_most() {
+    assert_grades(
+        &lab(),
+        "raft",
+        &[("1~raft.partition~server-1~_~server-2~_~server-3~20s.end", "failed", "not allowed")],
+    );
+}
+
+#[test]
+fn the_answer_is_found_among_other_text_and_links() {
+    let project = lab()
+        .with("a.html", format!("<a href=\"{FIX}\">{}…</a>", &FIX[..FIX.len() - 9]))
+        .with("b.txt", format!("For {}, my answer is ({FIX}).", link_to(Document::from_toml(LAB).unwrap())))
+        .with("c.rtf", format!("{{\\rtf1 {FIX}\\par}}"))
+        .with("d.txt", FIX.replace("retries", "ret\r\nries"))
+        .with("e.txt", format!("{FIX} or {}", FIX.replace('3', "2")));
+    let passing = ["a.html", "b.txt", "c.rtf", "d.txt"].map(|file| (file, "passed", ""));
+    assert_grades(&project, "lab.toml --step 2", &[&passing[..], &[("e.txt", "invalid", "found 2")]].concat());
+}
+
 fn zip(files: &[(&str, &str)]) -> Vec<u8> {
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
     for (name, text) in files {
@@ -192,7 +223,8 @@ fn code_is_found_in_every_form_and_only_inside_its_submission() {
         .with("f.js", "for (;;);")
         .with("g.js", "let let")
         .with("h.zip", "cut short")
-        .with("i.pdf", [0; 99]);
+        .with("i.pdf", [0; 99])
+        .with("j.js", "\n");
     let marks = assert_grades(
         &project,
         "write-echo --runs 2",
@@ -208,6 +240,8 @@ fn code_is_found_in_every_form_and_only_inside_its_submission() {
             ("g.js", "failed", "SyntaxError"),
             ("h.zip", "invalid", "cannot be read"),
             ("i.pdf", "invalid", "text"),
+            ("j.js", "invalid", "empty"),
+            ("1.write-echo", "failed", "unchanged starter"),
         ],
     );
     project.run(&format!("run {}", marks[0]["replay"].as_str().unwrap())).expect(1, &["same-echo"]);

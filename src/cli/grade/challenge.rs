@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use crate::cli::lesson::runs::{outcome, play_fix};
 use crate::cli::output::CliError;
-use crate::link::{GUIDED_VIEW, ViewState};
+use crate::link::{DecodedLink, GUIDED_VIEW, ViewState};
 use crate::player::has_menu_strength;
 use crate::scenario::{Document, LessonStep, SimAction};
 use crate::sim::{Time, Value, format_time};
@@ -13,6 +13,8 @@ use crate::timeline::{Moment, ScriptRunner, StepStart, TimedAction, Timeline};
 
 use super::assignment::{Seeds, without_solutions};
 use super::mark::{Mark, Replay, Status};
+
+const WHEN_TO_SHARE: &str = "Share the run while it shows its result, before rewinding or leaving the step.";
 
 /// One link's attempt at one step.
 pub struct Attempt<'a> {
@@ -26,10 +28,14 @@ pub struct Attempt<'a> {
 }
 
 impl<'a> Attempt<'a> {
-    pub fn new(document: &'a Rc<Document>, index: usize, link: &'a Moment) -> Result<Attempt<'a>, CliError> {
+    pub fn new(document: &'a Rc<Document>, index: usize, decoded: &'a DecodedLink) -> Result<Attempt<'a>, CliError> {
+        let link = &decoded.moment;
         let (expected, found) = (&document.name, &link.document.name);
         if expected != found {
             return Err(CliError::new(format!("the link is to the scenario \"{found}\", not \"{expected}\"")));
+        }
+        if let Some(step) = decoded.shown.step.filter(|step| *step as usize != index + 1) {
+            return Err(CliError::new(format!("the link is to step {step}, not {}. {WHEN_TO_SHARE}", index + 1)));
         }
         let timeline = StepStart::new(document, index, None, &[]).map_err(CliError::new)?.timeline;
         let is_edited = without_solutions(link.document.clone()) != without_solutions(document.clone());
@@ -53,7 +59,7 @@ impl<'a> Attempt<'a> {
         }
         let actions: Vec<String> = self.timeline.reader_actions().iter().map(|timed| self.describe(timed)).collect();
         let Some(last) = self.timeline.reader_actions().last() else {
-            return self.finish(false, "The link has no action that the challenge allows.".to_owned());
+            return self.finish(false, format!("The link has no action that the challenge allows. {WHEN_TO_SHARE}"));
         };
         // While actions remain, the app waits for the goal for as long as the student does.
         self.play_until(link.cursor.at.max(last.at + self.step.wait(self.document) + self.step.limit(self.document)));

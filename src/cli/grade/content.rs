@@ -10,7 +10,7 @@ use crate::cli::destination::extension;
 use crate::cli::input;
 use crate::cli::output::CliError;
 use crate::cli::test::sources::{Program, SourceError, find_main};
-use crate::link::{self, Builtins, ScenarioCatalog};
+use crate::link::{self, Builtins, DecodedLink, ScenarioCatalog};
 use crate::player::FetchedCatalog;
 use crate::scenario::{Code, Document, RecordingOptions};
 use crate::timeline::Moment;
@@ -21,6 +21,7 @@ use super::submission::Source;
 /// A larger file is not searched for a link.
 const MAX_TEXT_BYTES: u64 = 4 << 20;
 const SCRIPT_EXTENSIONS: [&str; 5] = ["js", "mjs", "cjs", "ts", "mts"];
+const EMPTY: &str = "the submission is empty";
 const ONE_EACH: &str = "If these are several students' work, name each (FOLDER/*), or list their links in a CSV file";
 
 /// Returns the distinct links in a text, which may be prose, HTML or a browser's shortcut file.
@@ -29,30 +30,37 @@ pub fn find_links(text: &str) -> Vec<&str> {
     static LINK: LazyLock<Regex> = LazyLock::new(|| {
         let (url, tilde) = (r#"(?:\w+://[^\s#"<>]*)?#"#, r"z?(?:\\?~|%7[Ee])");
         let start = format!(r"{url}\d+\.|(?:{url}|\b)\d+{tilde}");
-        Regex::new(&format!(r"(?:{start})[\d-]*[a-z][\w.~%\\-]*\w")).expect("the pattern is valid")
+        Regex::new(&format!(r"(?:{start})[\d-]*[a-z](?:[\w.~%-]|\\[~_])*\w")).expect("the pattern is valid")
     });
     let mut seen = std::collections::BTreeSet::new();
     LINK.find_iter(text).map(|found| found.as_str()).filter(|link| seen.insert(*link)).collect()
 }
 
-fn decode(text: &str, catalog: &dyn ScenarioCatalog) -> Result<Moment, CliError> {
-    // The whole text is tried too, because a mail program may have wrapped the link.
-    let whole = || link::read_with(text, catalog);
-    let mut links = find_links(text);
-    // A student may quote the plain link that the teacher handed out.
-    links.retain(|link| link.contains(['~', '%']) || !text.contains(".k~"));
-    let decoded = match links[..] {
-        [] if text.trim().is_empty() => return Err(CliError::new("the submission is empty")),
-        [] => Ok(whole().map_err(|_| CliError::new("the submission has no Faultline link"))?),
-        [link] => link::read_with(link, catalog).or_else(|error| whole().map_err(|_| error)),
-        _ => return Err(CliError::new(format!("expected 1 link, found {}. {ONE_EACH}", links.len()))),
-    };
-    Ok(decoded.map_err(|error| CliError::new(error.told))?.moment)
+/// Decodes the one answer in a text. Beside it may be a shortened copy, or the link that the teacher handed out.
+fn decode(text: &str, catalog: &dyn ScenarioCatalog) -> Result<DecodedLink, CliError> {
+    let (decoded, errors): (Vec<_>, Vec<_>) =
+        find_links(text).iter().map(|link| link::read_with(link, catalog)).partition(Result::is_ok);
+    let mut links: Vec<DecodedLink> = decoded.into_iter().flatten().collect();
+    links.dedup_by(|a, b| a.moment == b.moment);
+    let is_touched = |link: &DecodedLink| link.moment != Moment::start_of(&link.moment.document);
+    if links.iter().any(is_touched) {
+        links.retain(is_touched);
+    }
+    match links.len() {
+        1 => Ok(links.remove(0)),
+        0 if text.trim().is_empty() => Err(CliError::new(EMPTY)),
+        // A mail program may have wrapped the link.
+        0 => link::read_with(text, catalog).map_err(|_| match errors.into_iter().find_map(Result::err) {
+            Some(error) => CliError::new(error.told),
+            None => CliError::new("the submission has no Faultline link"),
+        }),
+        count => Err(CliError::new(format!("expected 1 link, found {count}. {ONE_EACH}"))),
+    }
 }
 
 impl Source {
     /// A link may only name the teacher's scenario, if the student opened it with `?src=`.
-    pub fn read_link(&self, assignment: &Document) -> Result<Moment, CliError> {
+    pub fn read_link(&self, assignment: &Document) -> Result<DecodedLink, CliError> {
         match self {
             Source::Text(text) => decode(text, &FetchedCatalog(assignment)),
             Source::Path(path) => decode(&Files::open(path.as_ref())?.text_with_link()?, &FetchedCatalog(assignment)),
@@ -62,10 +70,11 @@ impl Source {
     /// A link is never resolved against the teacher's scenario here, whose code may be the solution.
     pub fn read_code(&self, assignment: &Document) -> Result<Code, CliError> {
         let code = match self {
-            Source::Text(text) => decode(text, &Builtins)?.document.code.clone(),
+            Source::Text(text) => decode(text, &Builtins)?.moment.document.code.clone(),
             Source::Path(path) => Files::open(path.as_ref())?.code(assignment)?,
         };
-        code.ok_or_else(|| CliError::new("the submitted scenario has no code"))
+        let code = code.ok_or_else(|| CliError::new("the submitted scenario has no code"))?;
+        if code.files.values().all(|text| text.trim().is_empty()) { Err(CliError::new(EMPTY)) } else { Ok(code) }
     }
 
     pub fn find_executable(&self, name: &Path) -> Result<PathBuf, CliError> {
@@ -102,9 +111,13 @@ impl Files {
     fn text_with_link(&self) -> Result<String, CliError> {
         let read = |file: &PathBuf| match file.metadata() {
             Ok(metadata) if metadata.len() > MAX_TEXT_BYTES => Err(CliError::new("the file is too large for a link")),
+            _ if has_extension(file, &["docx", "odt", "pdf"]) => {
+                Err(CliError::new("expected the link in a text or HTML file"))
+            }
             _ => Ok(input::read(file)?),
         };
         match &self.files[..] {
+            [] if self.root.read_dir().is_ok_and(|entries| entries.count() == 0) => Err(CliError::new(EMPTY)),
             [] => Err(CliError::new(format!("expected a file directly in the submission. {ONE_EACH}"))),
             [file] => read(file),
             files => Ok(files.iter().filter_map(|file| read(file).ok()).collect::<Vec<_>>().join("\n")),
@@ -125,7 +138,7 @@ impl Files {
                 if find_links(&text).is_empty() {
                     return Err(CliError::new("expected a .js file or a link. Other languages are graded with --bin"));
                 }
-                return Ok(decode(&text, &Builtins)?.document.code.clone());
+                return Ok(decode(&text, &Builtins)?.moment.document.code.clone());
             }
             (None, ..) => {
                 return Err(CliError::new(format!("there are {} scripts, but no main.js. {ONE_EACH}", scripts.len())));

@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value as Json, json};
 
 use crate::cli::destination::{create_folder, extension};
-use crate::cli::output::{CliError, Output};
-use crate::cli::test::report::address;
+use crate::cli::output::{CliError, Output, address};
 use crate::model::program::printable;
 
 use super::mark::{Mark, Replay, Status};

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cli::destination::extension;
 use crate::cli::input;
-use crate::cli::output::CliError;
+use crate::cli::output::{CliError, print_errors};
 
 use super::roster;
 
@@ -37,6 +37,12 @@ impl Submission {
             [path] if is_roster(path) => roster::read(Path::new(path), scenario)?,
             _ => with_names(arguments.iter().map(expand).collect::<Result<Vec<_>, _>>()?.concat()),
         };
+        let mut seen = BTreeSet::new();
+        for name in named.iter().map(|(name, _)| name).filter(|name| !seen.insert(*name)).collect::<BTreeSet<_>>() {
+            print_errors([&format!(
+                "warning: \"{name}\" has several submissions; each gets a row, in the order given"
+            )]);
+        }
         let mut taken = BTreeSet::new();
         let to_submission = |(name, source): (String, Source)| Submission {
             file_name: unique_file_name(&name, &mut taken),

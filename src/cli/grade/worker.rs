@@ -55,7 +55,10 @@ impl Job {
             None => None,
         };
         let mark = match status {
-            None => Mark::new(Status::Timeout, format!("Grading did not finish in {timeout}.")),
+            None => Mark::new(
+                Status::Timeout,
+                format!("Grading did not finish in {timeout}. Look for an endless loop or a flood of messages."),
+            ),
             Some(status) if status.code() == Some(INCONCLUSIVE_STATUS.into()) => {
                 Mark::new(Status::Timeout, "A node is stuck in a built-in operation of JavaScript.")
             }
@@ -90,7 +93,12 @@ impl Job {
             Task::Write { seeds, executable: None } => {
                 let start = exercise::start_with(document, &self.source.read_code(document)?, *seeds)?;
                 send(&Report::Started(exercise::link_to_start(&start)), out)?;
-                exercise::grade_script(start, *seeds, self.threads)
+                let is_starter = start.document.code == document.code;
+                let mut mark = exercise::grade_script(start, *seeds, self.threads)?;
+                if is_starter {
+                    mark.reason.insert_str(0, "This is the unchanged starter code. ");
+                }
+                Ok(mark)
             }
         }
     }

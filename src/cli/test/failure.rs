@@ -1,13 +1,14 @@
 //! Explains a failing run: the records that prove the violation, the node's last log lines, and a link.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use crate::cli::output::CliError;
 use crate::cli::play::{Observer, play};
 use crate::link::{self, ViewState};
 use crate::model::program::ProgramEvent;
-use crate::model::{Event, Record, RecordKind, Violation, World};
+use crate::model::{Event, Message, Record, RecordKind, Violation, World};
 use crate::scenario::{Run, SimAction};
+use crate::sim::NodeId;
 use crate::systems::maelstrom::protocol::WorkloadEvent;
 use crate::timeline::Counterexample;
 
@@ -89,14 +90,17 @@ struct Collector<'a> {
     evidence: Vec<Record>,
     /// The latest arrivals at the violation's node.
     arrivals: VecDeque<Record>,
+    /// For each pending operation of the evidence, the first reply to its client. If the operation times out, that reply
+    /// had the wrong `in_reply_to`.
+    replies: BTreeMap<(String, NodeId), Option<Record>>,
     logs: LogTails,
     is_program_error: bool,
 }
 
 impl Collector<'_> {
     fn new(violation: &Violation) -> Collector<'_> {
-        let (evidence, arrivals, logs) = Default::default();
-        Collector { violation, evidence, arrivals, logs, is_program_error: false }
+        let (evidence, arrivals, replies, logs) = Default::default();
+        Collector { violation, evidence, arrivals, replies, logs, is_program_error: false }
     }
 
     fn observe(&mut self, record: &Record) {
@@ -107,17 +111,27 @@ impl Collector<'_> {
             }
             self.arrivals.push_back(record.clone());
         }
+        if let RecordKind::Arrived { from, message: Message::Maelstrom(message), .. } = &record.what
+            && let Some(reply) = self.replies.get_mut(&(message.dest.clone(), *from))
+        {
+            reply.get_or_insert_with(|| record.clone());
+        }
         match &record.what {
             _ if !self.violation.evidence.contains(&record.id) => {}
             // The violation's own text has the error.
             RecordKind::Fact(Event::Program(ProgramEvent::Stopped(_))) => self.is_program_error = true,
             RecordKind::Booted => {}
             // An operation is shown as its request, and its reply or timeout.
-            RecordKind::Fact(Event::Workload(WorkloadEvent::Invoked(_))) => {}
+            RecordKind::Fact(Event::Workload(WorkloadEvent::Invoked(operation))) => {
+                self.replies.insert((format!("c{}", operation.client), operation.node), None);
+            }
             RecordKind::Fact(Event::Workload(WorkloadEvent::Completed(completion))) => {
+                let operation = &completion.operation;
+                let reply = self.replies.remove(&(format!("c{}", operation.client), operation.node)).flatten();
                 if completion.reply.is_none() {
                     self.evidence.pop_if(|timer| timer.id == record.cause);
-                    self.evidence.push(record.clone());
+                    self.evidence.extend(reply.into_iter().chain([record.clone()]));
+                    self.evidence.sort_by_key(|record| record.id);
                 }
             }
             RecordKind::Served { .. } => {

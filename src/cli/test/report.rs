@@ -5,10 +5,9 @@ use std::time::Duration;
 use serde_json::{Value as Json, json};
 
 use crate::cli::Exit;
-use crate::cli::output::{CliError, to_json};
+use crate::cli::output::{CliError, address, to_json};
 use crate::cli::play::{Observer, play};
 use crate::cli::search::counterexample_as_json;
-use crate::link;
 use crate::model::Violation;
 use crate::scenario::{Run, SimAction};
 use crate::sim::{DropReason, RecordId, format_time};
@@ -204,8 +203,4 @@ fn failure_as_json(failure: &Failure, page: Option<&str>) -> Json {
     json["log"] = json!(failure.log);
     json["link"] = json!(failure.link.as_ref().map(|fragment| address(page, fragment)));
     json
-}
-
-pub fn address(page: Option<&str>, fragment: &str) -> String {
-    page.map_or_else(|| fragment.to_owned(), |page| link::address(page, fragment))
 }

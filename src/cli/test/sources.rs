@@ -13,6 +13,7 @@ const MAX_PROGRAM_MB: u64 = 8;
 /// The endings that an import may omit, in the order in which the module loader tries them.
 const OMITTED_ENDINGS: [&str; 11] =
     ["", ".js", ".mjs", ".cjs", ".json", "/index.js", "/index.mjs", "/index.cjs", "/index.json", ".ts", "/index.ts"];
+const OTHER_LANGUAGES: [&str; 5] = ["py", "go", "rs", "rb", "java"];
 /// The main file of a folder whose package.json names none.
 const MAIN_FILES: [&str; 2] = ["main", "index"];
 
@@ -28,6 +29,8 @@ pub enum SourceError {
         "{0}: TypeScript must be bundled first: esbuild FILE --bundle --platform=node --external:faultline/node --outfile=main.js"
     )]
     TypeScript(PathBuf),
+    #[error("{0}: this is not JavaScript. Other languages run with --bin")]
+    OtherLanguage(PathBuf),
     #[error("{0}: with this file, the program exceeds the limit of {MAX_LIST_LEN} files or {MAX_PROGRAM_MB} MB")]
     TooLarge(PathBuf),
     #[error("{0}: this file is outside the submission. A program with several files must be a folder or a zip archive")]
@@ -56,6 +59,9 @@ impl Program {
     /// Like [`Program::read`], but reads nothing outside `boundary`, the canonical path of a file or a folder.
     pub fn read_within(path: &Path, boundary: Option<&Path>) -> Result<Program, SourceError> {
         let main = find_main(path)?;
+        if main.extension().is_some_and(|extension| OTHER_LANGUAGES.iter().any(|other| extension == *other)) {
+            return Err(SourceError::OtherLanguage(main));
+        }
         let mut root = main.parent().unwrap_or(&main).to_owned();
         let (mut files, mut pending, mut bytes) = (BTreeMap::new(), vec![main.clone()], 0);
         while let Some(file) = pending.pop() {

@@ -1,11 +1,11 @@
 //! The result of a test, for people.
 
-use crate::cli::output::{CliError, Output, format_number};
+use crate::cli::output::{CliError, Output, address, format_number};
 use crate::link;
 use crate::systems::maelstrom::Statistics;
 
 use super::failure::Failure;
-use super::report::{TestResult, address};
+use super::report::TestResult;
 
 /// A longer list is printed without its middle.
 const MAX_PRINTED_LINES: usize = 24;

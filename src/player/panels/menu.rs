@@ -66,6 +66,7 @@ pub(crate) fn has_menu_strength(action: &SimAction, world: &World, document: &Do
         SimAction::Link { between: (a, b), .. } => {
             world.find(a).zip(world.find(b)).map(|ends| link_fault_entries(world, document, ends, false))
         }
+        SimAction::Partition { sides } => return sides.len() <= 2,
         _ => return true,
     };
     let released = action.clone().map_targets(|name| world.to_released(name).to_owned());
