@@ -87,7 +87,7 @@ impl ShownNode {
         ShownNode { name: world.name(id).to_owned(), role, log: Vec::new(), omitted: 0 }
     }
 
-    fn log(&mut self, record: &Record) {
+    fn append_log(&mut self, record: &Record) {
         let omitted = std::mem::take(&mut self.omitted);
         let gap = (omitted > 0).then(|| format!("[{omitted} lines are not in this file; --log-stderr prints them]"));
         let texts = gap.into_iter().chain(logged_text(record).map(str::to_owned));
@@ -140,7 +140,7 @@ impl<'a> Excerpt<'a> {
         if let Some(line) = self.tails.observe(record) {
             let node = &mut self.nodes[line.node.0 as usize];
             match self.windows.find(line.id, line.id) {
-                Some(_) => node.log(&line),
+                Some(_) => node.append_log(&line),
                 None => node.omitted += 1,
             }
         }
@@ -197,7 +197,7 @@ impl<'a> Excerpt<'a> {
     pub fn into_json(mut self) -> Json {
         std::mem::take(&mut self.in_flight).values().for_each(|sent| self.add_message(sent, None));
         for (id, node) in (0..).zip(&mut self.nodes) {
-            self.tails.of(NodeId(id)).for_each(|line| node.log(line));
+            self.tails.of(NodeId(id)).for_each(|line| node.append_log(line));
             for line in node.log.iter_mut().rev().skip(WHOLE_LOG_LINES) {
                 line.text = printable(&line.text, MAX_BODY_CHARS);
             }
