@@ -61,6 +61,9 @@
       // A tab that no worker controls gets no `controllerchange`. The navigation waits until the activation is complete.
       waiting.addEventListener("statechange", () => location.reload(), { once: true });
       waiting.postMessage("take over");
+      // Chromium postpones the activation if a request restarts the old worker while it stops. Any navigation retries it.
+      const retry = { hidden: true, src: "icon-192.png", onload: ({ target }) => target.remove() };
+      setInterval(() => document.body.append(element("iframe", retry)), 1000);
     };
     tell("A new version is available.", element("button", { onclick: take }, "Reload"));
   };

@@ -128,6 +128,19 @@ test("Reload works in a tab after another tab has activated the new version", as
   assert.equal(await acceptUpdate(second), NEW);
 });
 
+test("Reload works while another tab sends requests to the old worker", async (t) => {
+  const site = await hostSite(t);
+  const tab = await controlledTab(site);
+  const busy = await site.openTab();
+  site.files = release(NEW);
+  assert(await installUpdate(tab));
+  await busy.evaluate(() => {
+    const requests = setInterval(() => fetch("manifest.json"), 5);
+    setTimeout(() => clearInterval(requests), 2000);
+  });
+  assert.equal(await acceptUpdate(tab), NEW);
+});
+
 test("Reload works in the tab of the first visit, which no worker controls", async (t) => {
   const site = await hostSite(t);
   const tab = await site.openTab();
