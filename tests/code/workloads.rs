@@ -141,6 +141,14 @@ fn a_program_without_valid_replies_does_not_pass() {
 }
 
 #[test]
+fn a_set_in_a_reply_gets_a_hint() {
+    for (setup, variant, has_hint) in [(BROADCAST, "no array", true), (ECHO, "wrong type", false)] {
+        let (run, _) = Setup { check: "valid-replies", ..setup }.run(variant);
+        assert_eq!(run.violations()[0].told.contains("convert it to an array"), has_hint, "{variant}");
+    }
+}
+
+#[test]
 fn ids_must_differ_across_nodes_and_restarts() {
     Setup { nodes: 2, ..IDS }.expect(&[
         ("128 bits", "holds"),
@@ -334,6 +342,22 @@ fn each_stronger_model_forbids_more_cycles() {
         "strict-serializable",
         &[("", "holds"), ("uncertain", "holds"), ("stale reads", "real-time-cycle")],
     );
+}
+
+#[test]
+fn a_cycle_names_the_key_of_each_dependency() {
+    for (variant, model, accesses) in
+        [("reads concurrent", "read-committed", ["w", "r"]), ("first committer wins", "serializable", ["r", "w"])]
+    {
+        let settings = &format!("concurrency = 8, consistency_model = '{model}',");
+        let (run, _) = Setup { settings, ..TRANSACTIONS }.run(variant);
+        let text = &run.violations()[0].told;
+        let steps: Vec<&str> = text.split(". T").skip(1).collect();
+        let (_, key) = steps[0].rsplit_once(" key ").expect(text);
+        for (step, access) in steps.iter().zip(accesses) {
+            assert!(step.contains(&format!(r#"["{access}",{key},"#)), "{text}");
+        }
+    }
 }
 
 #[test]

@@ -22,15 +22,15 @@ const ANOMALIES: [(ConsistencyModel, ViolationKind, &str); 5] = [
 ];
 const MAX_DESCRIBED_STEPS: usize = 4;
 
-/// Why one transaction must precede another.
+/// Why one transaction must precede another. The numbers are keys.
 #[derive(Clone, Copy)]
 enum Dependency {
     /// The second read the first one's write.
-    Read,
+    Read(u32),
     /// The first read a version that is older than the second one's write.
-    Missed,
+    Missed(u32),
     /// As `Missed`, and both write some key. Under snapshot isolation the second must then have seen the first.
-    MissedConflicting,
+    MissedConflicting(u32),
     RealTime,
 }
 
@@ -58,17 +58,14 @@ impl Graph {
                 if let Some(source) = source
                     && (model != ConsistencyModel::ReadUncommitted || transaction.writes(read.key))
                 {
-                    graph.add(source, index, Dependency::Read);
+                    graph.add(source, index, Dependency::Read(read.key));
                 }
                 if model.has_repeatable_reads() {
                     for writer in versions.later_writers(read, source.filter(|_| is_strict)) {
                         let conflicts = model == ConsistencyModel::SnapshotIsolation
                             && transaction.ops().iter().any(|op| op.is_write && history.get(writer).writes(op.key));
-                        graph.add(
-                            index,
-                            writer,
-                            if conflicts { Dependency::MissedConflicting } else { Dependency::Missed },
-                        );
+                        let dependency = if conflicts { Dependency::MissedConflicting } else { Dependency::Missed };
+                        graph.add(index, writer, dependency(read.key));
                     }
                 }
             }
@@ -86,7 +83,7 @@ impl Graph {
             return;
         }
         match (self.model, dependency) {
-            (ConsistencyModel::SnapshotIsolation, Dependency::Missed) => to += self.count,
+            (ConsistencyModel::SnapshotIsolation, Dependency::Missed(_)) => to += self.count,
             (ConsistencyModel::SnapshotIsolation, _) => self.edges[(self.count + from) as usize].push((to, dependency)),
             _ => {}
         }
@@ -198,9 +195,11 @@ pub(super) fn check_cycles(history: &Transactions, env: &Env) -> Checked {
         for (number, (index, dependency)) in (1..=MAX_DESCRIBED_STEPS).zip(&cycle) {
             let (transaction, next) = (history.get(*index).describe(env), number % cycle.len() + 1);
             sentences.push(match dependency {
-                Dependency::Read => tr!("T{number}, {transaction}, wrote a value that T{next} read."),
-                Dependency::Missed | Dependency::MissedConflicting => {
-                    tr!("T{number}, {transaction}, did not see a write of T{next}.")
+                Dependency::Read(key) => {
+                    tr!("T{number}, {transaction}, wrote the value that T{next} read from key {key}.")
+                }
+                Dependency::Missed(key) | Dependency::MissedConflicting(key) => {
+                    tr!("T{number}, {transaction}, did not see what T{next} wrote to key {key}.")
                 }
                 Dependency::RealTime => tr!("T{number}, {transaction}, completed before T{next} began."),
             });

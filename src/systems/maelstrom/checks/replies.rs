@@ -2,7 +2,7 @@
 
 use crate::model::{CheckKind, ViolationKind};
 use crate::sim::{MemoryUsage, SortedMap};
-use crate::systems::maelstrom::workload::{Completion, Outcome};
+use crate::systems::maelstrom::workload::{Completion, Outcome, Request};
 
 use super::monitor::{Monitor, Needs};
 use super::rule::{Call, Checked, Env, Finding, Rule, violation};
@@ -34,7 +34,7 @@ impl Rule for ValidReplies {
         let progress = self.0.or_default(operation.request.name());
         match (&completion.outcome, &*progress) {
             (Outcome::Malformed(form), _) => {
-                return violation(MALFORMED_REPLY, tr!("{} Expected {form}.", env.describe(completion)), &[call]);
+                return violation(MALFORMED_REPLY, describe_malformed(completion, form, env), &[call]);
             }
             (Outcome::Ok(_), _) => *progress = Progress::Succeeded,
             (_, Progress::FailedDuringFaults) if call.began_healthy && env.was_reachable(operation) => {
@@ -69,4 +69,13 @@ impl Rule for ValidReplies {
             self.0.values().map(|progress| if let Progress::Failed(_, text) = progress { text.len() } else { 0 });
         usage.add_exclusive(self.0.bytes() + examples.sum::<usize>());
     }
+}
+
+fn describe_malformed(completion: &Completion, form: &str, env: &Env) -> String {
+    let problem = tr!("{} Expected {form}.", env.describe(completion));
+    let expects_array = matches!(completion.operation.request, Request::ReadMessages | Request::ReadSet);
+    if expects_array && completion.reply.as_ref().is_some_and(|reply| reply.body.contains("{}")) {
+        return tr!("{problem} A set or a map can become an empty object in JSON, so convert it to an array first.");
+    }
+    problem
 }

@@ -24,6 +24,6 @@ node.on("read", (request) => {
   if (variant === "forgets" && isLate) seen.delete(2);
   const values = seen.size === 0 ? null : [...seen].map(variant === "strings" ? String : Number);
   if (variant === "phantom") values?.push(5000);
-  node.reply(request, { type: "read_ok", messages: values, value: values });
+  node.reply(request, { type: "read_ok", messages: variant === "no array" ? seen : values, value: values });
 });
 if (variant !== "no retries") setInterval(() => gossip([...seen]), 400);
