@@ -56,6 +56,20 @@ test("it opens at the failure, and the evidence leads to the partition", async (
   assert.deepEqual(await wrong(page), []);
 });
 
+test("it opens at the last transaction of a cycle, and the status hides no node of a large ring", async (t) => {
+  const { page, text } = await open(t, "-w txn-rw-register --node-count 25 --rate 100 --consistency-models serializable --js tests/code/programs/process.cjs");
+  const last = page.locator("#evidence button").last();
+  assert.equal(await last.getAttribute("aria-pressed"), "true");
+  assert.match(await last.textContent(), new RegExp(`receives from ${await text("#log-nodes [aria-pressed=true]")}:`));
+  const boxOf = (locator) => locator.evaluate((element) => DOMRect.fromRect(element.getBBox()).toJSON());
+  const label = await boxOf(page.locator("#cluster .alert"));
+  for (const name of await page.locator("#cluster text:not(.alert)").all()) {
+    const box = await boxOf(name);
+    const overlaps = (axis, size) => box[axis] < label[axis] + label[size] && label[axis] < box[axis] + box[size];
+    assert.ok(!overlaps("x", "width") || !overlaps("y", "height"), await name.textContent());
+  }
+});
+
 test("a program's output stays text, and fits a phone", async (t) => {
   const { page, text } = await open(t, `-w echo --node-count 1 ${PROGRAM} markup`, { viewport: { width: 390, height: 844 }, colorScheme: "dark" });
   assert.match(await text("header"), /<\/script><img src=x>/);

@@ -31,6 +31,7 @@ const handlers = {
   read: ({ key }) => (key === undefined ? { messages: [...seen] } : { value: store.get(key) ?? null }),
   write: ({ key, value }) => void store.set(key, value),
   cas: ({ key, from, to }) => (store.get(key) === from ? void store.set(key, to) : { type: "error", code: 22 }),
+  txn: ({ txn }) => ({ txn: txn.map(([f, key, value]) => [f, key, (f === "w" ? store.set(key, value) : store).get(key) ?? null]) }),
 };
 
 function handle({ src, body }) {

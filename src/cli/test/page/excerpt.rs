@@ -13,7 +13,7 @@ use crate::model::program::{ProgramEvent, printable};
 use crate::model::{Event, Message, Record, RecordKind, Violation, World};
 use crate::scenario::Run;
 use crate::sim::{NodeId, RecordId, Status};
-use crate::systems::maelstrom::{WORKLOAD_KIND, is_under_test};
+use crate::systems::maelstrom::{WORKLOAD_KIND, Workload, is_under_test};
 
 use super::windows::Windows;
 
@@ -202,8 +202,11 @@ impl<'a> Excerpt<'a> {
                 line.text = printable(&line.text, MAX_BODY_CHARS);
             }
         }
-        let violation =
-            self.violation.map(|found| json!({ "id": found.record.0, "at": found.at.0, "node": found.node.0 }));
+        let periodic_checks = [Workload::TxnRwRegister, Workload::LinKv].map(Workload::check_name);
+        let violation = self.violation.map(|found| {
+            let is_periodic = periodic_checks.contains(&&*found.check);
+            json!({ "id": found.record.0, "at": found.at.0, "node": found.node.0, "isPeriodic": is_periodic })
+        });
         json!({
             "nodes": self.nodes,
             "messages": self.messages,

@@ -1,7 +1,7 @@
 // Draws the cluster at one event: the nodes in a ring, and the clients and services beside it.
 
 import { Strokes, between, byId, clamp, distance, shape } from "./dom.js";
-import { describeState, messageStyle, run, shownNodes, stateAt } from "./run.js";
+import { describeState, failure, messageStyle, run, shownNodes, stateAt } from "./run.js";
 
 /** @import { Point } from "./dom.js" */
 /** @import { RunEvent } from "./run.js" */
@@ -10,6 +10,8 @@ import { describeState, messageStyle, run, shownNodes, stateAt } from "./run.js"
 const SIDE_WIDTH = 76;
 /** More cut links than this are drawn fainter. */
 const MAX_OPAQUE_CUTS = 20;
+/** Up to this many nodes have room for a status below each. */
+const MAX_SMALL_RING = 7;
 
 /** @param {DOMRect} area */
 function placeNodes({ width, height }) {
@@ -18,12 +20,18 @@ function placeNodes({ width, height }) {
   const [rx, ry] = [(width - SIDE_WIDTH) / 2 - 28, height / 2 - 34];
   /** @type {Point[]} */
   const centers = [];
+  /** @type {Point[]} The positions of the statuses. In a large ring they are inside, clear of the neighbors. */
+  const labels = [];
+  const radius = clamp((3 * Math.min(rx, ry)) / ring.length, 6, 19);
   side.forEach((node, index) => (centers[node] = { x: SIDE_WIDTH / 2, y: (height * (index + 0.5)) / side.length }));
   ring.forEach((node, index) => {
     const [angle, spread] = [(2 * Math.PI * index) / ring.length, ring.length > 1 ? 1 : 0];
     centers[node] = { x: (width + SIDE_WIDTH) / 2 + rx * Math.sin(angle), y: height / 2 - spread * ry * Math.cos(angle) };
+    if (ring.length <= MAX_SMALL_RING) return;
+    labels[node] = { x: centers[node].x - (radius + 42) * Math.sin(angle), y: centers[node].y + (radius + 18) * Math.cos(angle) };
   });
-  return { centers, radius: clamp((3 * Math.min(rx, ry)) / ring.length, 6, 19) };
+  centers.forEach(({ x, y }, node) => (labels[node] ??= { x, y: y + radius + 9 }));
+  return { centers, labels, radius };
 }
 
 /**
@@ -59,14 +67,15 @@ function drawTraffic(svg, event, { centers, radius }) {
  */
 export function drawCluster(event, selected) {
   const [svg, state, cuts] = [byId("cluster"), stateAt(event), new Strokes()];
-  const { centers, radius } = placeNodes(svg.getBoundingClientRect());
+  const layout = placeNodes(svg.getBoundingClientRect());
+  const { centers, labels, radius } = layout;
   /** @param {number} node */
-  const statusOf = (node) => state.statuses[node] ?? (node === run.violation?.node && event.id >= run.violation.id ? "violation" : "");
+  const statusOf = (node) => state.statuses[node] ?? (node === failure?.node && event.id >= failure.id ? "violation" : "");
   byId("faults").textContent = describeState(state);
   svg.replaceChildren();
   for (const [a, b] of state.cuts) cuts.line("cut", centers[a], centers[b]);
   cuts.appendTo(svg, clamp(MAX_OPAQUE_CUTS / state.cuts.length, 0.25, 1));
-  drawTraffic(svg, event, { centers, radius });
+  drawTraffic(svg, event, layout);
   for (const node of shownNodes) {
     const [{ name, role }, { x, y }] = [run.nodes[node], centers[node]];
     const [dx, dy, rx] = role === "node" ? [radius, radius, radius] : [29, 13, 5];
@@ -75,6 +84,6 @@ export function drawCluster(event, selected) {
     shape(svg, "text", { x, y, "font-size": clamp(dx * 0.85, 7, 12) }, name);
   }
   for (const node of shownNodes.filter(statusOf)) {
-    shape(svg, "text", { class: "label alert", x: centers[node].x, y: centers[node].y + radius + 9 }, statusOf(node));
+    shape(svg, "text", { class: "label alert", ...labels[node] }, statusOf(node));
   }
 }

@@ -1,7 +1,7 @@
 // The space–time diagram. Its axis counts microseconds, or events if they are spaced evenly.
 
 import { Strokes, between, byId, clamp, distance, shape } from "./dom.js";
-import { eventIndex, events, messageStyle, partitionPoint, run, seconds, shownNodes } from "./run.js";
+import { eventIndex, events, failure, messageStyle, partitionPoint, run, seconds, shownNodes } from "./run.js";
 
 /** @import { Point } from "./dom.js" */
 /** @import { Message, Position, RunEvent } from "./run.js" */
@@ -133,8 +133,8 @@ export class Diagram {
     this.#drawMessages(event.message);
     this.#drawGaps();
     shape(svg, "path", { class: "cursor", d: `M${this.#x(event)} ${AXIS_HEIGHT}V${this.#area.height}` });
-    if (run.violation) {
-      const [x, y] = [this.#x(run.violation), this.#y(run.violation.node)];
+    if (failure) {
+      const [x, y] = [this.#x(failure), this.#y(failure.node)];
       shape(svg, "circle", { class: "cross", cx: x, cy: y, r: 7 });
       shape(svg, "text", { class: "label alert beside", x: x + 11, y }, "violation");
     }

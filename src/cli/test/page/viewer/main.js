@@ -4,7 +4,7 @@ import { drawCluster } from "./cluster.js";
 import { Diagram } from "./diagram.js";
 import { button, byId, clamp, inputById } from "./dom.js";
 import { LogPanel } from "./logs.js";
-import { describeEvent, eventIndex, events, run, seconds, shownNodes } from "./run.js";
+import { describeEvent, eventIndex, events, failure, run, seconds, shownNodes } from "./run.js";
 
 /** The time in which playback crosses the diagram. */
 const SWEEP_MS = 6_000;
@@ -62,7 +62,7 @@ function jumpTo(target) {
 }
 
 function play() {
-  if (cursor === events.length - 1 || events[cursor].id === run.violation?.id) cursor = 0;
+  if (cursor === events.length - 1 || events[cursor].id === failure?.id) cursor = 0;
   let [reached, previous] = [diagram.coordinate(events[cursor]), performance.now()];
   const frame = () => {
     const now = performance.now();
@@ -89,8 +89,8 @@ function connectControls() {
   byId("back").onclick = () => seek(cursor - 1);
   byId("forward").onclick = () => seek(cursor + 1);
   byId("play").onclick = () => (playback ? seek(cursor) : play());
-  byId("failure").hidden = !run.violation;
-  byId("failure").onclick = () => run.violation && jumpTo(run.violation);
+  byId("failure").hidden = !failure;
+  byId("failure").onclick = () => failure && jumpTo(failure);
   byId("zoom-in").onclick = () => zoom(2);
   byId("zoom-out").onclick = () => zoom(0.5);
   byId("filter").onchange = render;
@@ -139,5 +139,5 @@ if (events.length > 0) {
   connectControls();
   connectDiagram();
   diagram.resetZoom(events[0]);
-  jumpTo(run.violation ?? events[0]);
+  jumpTo(failure ?? events[0]);
 }

@@ -27,7 +27,7 @@ import { byId } from "./dom.js";
  * @property {Position[][]} windows The first and last position of each part that is included.
  * @property {boolean} isWhole
  * @property {Line[]} evidence
- * @property {(Position & { node: number }) | null} violation
+ * @property {(Position & { node: number, isPeriodic: boolean }) | null} violation Where a check detected it.
  */
 
 /** @type {Run} */
@@ -94,6 +94,16 @@ export const events = listEvents();
  * @param {Position} position
  */
 export const eventIndex = ({ id }) => partitionPoint(events, (event) => event.id <= id) - 1;
+
+/** A check that searches periodically detects a violation at an unrelated operation, so its last evidence is used. */
+function locateFailure() {
+  const last = run.evidence.at(-1);
+  if (!last || !run.violation?.isPeriodic) return run.violation;
+  return { ...last, node: events[eventIndex(last)].node ?? run.violation.node };
+}
+
+/** Where the page opens, and marks the violation. */
+export const failure = locateFailure();
 
 /** The indices of the nodes that are drawn, which leave out the unused services. */
 export const shownNodes = [...run.nodes.keys()].filter(
