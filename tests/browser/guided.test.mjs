@@ -82,6 +82,23 @@ test("a click on a node offers Kill, and the result says what happened instead",
   await componentIs(page, "client-1", "up");
 });
 
+test("a notice stays in place until it has faded, and then takes no room", async (t) => {
+  const page = await open(t, "");
+  await button(page, "Kill").click();
+  await finished(page);
+  await button(page, "Share").click();
+  const reader = await open(t, new URL(await page.locator("#link-moment").inputValue()).hash);
+  const [start, fading, end] = await reader.locator(".notices .message.good").evaluate((notice) =>
+    [0, 0.99, 1].map((progress) => {
+      for (const animation of notice.getAnimations()) animation.currentTime = progress * animation.effect.getTiming().duration;
+      return notice.parentElement.getBoundingClientRect().toJSON();
+    }),
+  );
+  assert(start.height > 0);
+  assert.deepEqual(fading, start);
+  assert.equal(end.height, 0);
+});
+
 test("All controls keeps the run and is remembered", async (t) => {
   const page = await open(t, "");
   await button(page, "Kill").click();
