@@ -82,6 +82,15 @@ test("a click on a node offers Kill, and the result says what happened instead",
   await componentIs(page, "client-1", "up");
 });
 
+test("a link's tools are below it, clear of its tooltip", async (t) => {
+  const page = await open(t, "#1~two-phase-commit.step~6.end");
+  const [from, to] = [await place(page, "coordinator-1"), await place(page, "bank-2")];
+  const middle = (from.y + to.y) / 2;
+  await page.mouse.click((from.x + to.x) / 2, middle);
+  const tools = page.getByRole("group", { name: "Actions" }).filter({ hasText: "Cut" });
+  assert((await tools.boundingBox()).y > middle);
+});
+
 test("a notice stays in place until it has faded, and then takes no room", async (t) => {
   const page = await open(t, "");
   await button(page, "Kill").click();

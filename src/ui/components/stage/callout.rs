@@ -85,9 +85,12 @@ pub fn SelectionTools() -> Html {
     if entries.is_empty() {
         return Html::default();
     }
+    // A link's tooltip is above it.
+    let prefers_below = matches!(target, Target::Link(..)) && at.y + TOOLS_ROOM < player.view().height;
+    let is_below = prefers_below || at.y < radius + TOOLS_ROOM;
 
     html! {
-        <div class={classes!("callout", (at.y < radius + TOOLS_ROOM).then_some("below"))} ~style={position_style(at, radius)}>
+        <div class={classes!("callout", is_below.then_some("below"))} ~style={position_style(at, radius)}>
             <div class="selection-tools" role="group" aria-label={lang.attr("Actions")}>
                 <b>{ lang.text(&name) }</b>
                 if let Some(action) = action {
