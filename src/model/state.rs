@@ -10,6 +10,7 @@ mod history;
 mod partition;
 mod plots;
 mod scope;
+mod subject;
 mod text;
 mod tracks;
 mod versions;
@@ -19,6 +20,7 @@ pub(crate) use faults::Band;
 pub(crate) use history::{History, Observer, Recorded, Sampler};
 pub(crate) use partition::Partition;
 pub(crate) use scope::{Instance, Scope};
+pub(crate) use subject::{Card, CardLine, Subject};
 pub(crate) use tracks::{Sample, Source, Tracks};
 pub use widget::{
     Arrow, Bar, Bubble, ChatScreen, Chip, Column, Diagram, Fault, Fill, Grid, Hue, Label, Lane, Lanes, Marker, Plot,
@@ -170,6 +172,7 @@ pub(crate) struct StateView {
     pub observers: fn() -> Vec<Box<dyn Observer>>,
     /// Finds the [`bottleneck`] of an architecture.
     pub bottleneck: fn(&Scope) -> Option<(u32, f32)>,
+    pub subjects: &'static [Subject],
 }
 
 impl StateView {
@@ -179,6 +182,7 @@ impl StateView {
         message_label: |_| None,
         observers: Vec::new,
         bottleneck: |_| None,
+        subjects: &[],
     };
 }
 
@@ -198,6 +202,11 @@ pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
         .iter()
         .flat_map(|priority| panels.extract_if(.., |panel| panel.priority == *priority).collect::<Vec<_>>())
         .collect()
+}
+
+/// Returns the subjects of the systems that have a matching component kind.
+pub(crate) fn subjects(is_match: &dyn Fn(&'static str) -> bool) -> impl Iterator<Item = &'static Subject> + use<> {
+    views_with(is_match).into_iter().flat_map(|view| view.subjects)
 }
 
 /// Returns the template and utilization of the group that limits throughput, or would be the first to.
