@@ -59,6 +59,7 @@ pub mod scenario;
 pub mod scene;
 #[doc(hidden)]
 pub mod sim;
+mod story;
 #[doc(hidden)]
 pub mod systems;
 #[doc(hidden)]

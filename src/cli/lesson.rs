@@ -1,19 +1,28 @@
 //! `faultline lesson`: plays every step of a guided lesson, and checks that it says what happens.
 
+mod film;
+mod filmstrip;
 mod names;
+mod picture;
 pub(super) mod runs;
 mod screen;
 mod style;
 
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
 use std::rc::Rc;
 
 use crate::player::translatable_texts;
 use crate::scenario::{Document, RecordingOptions};
+use crate::sim::Micros;
 
 use super::output::{CliError, Output};
 use super::{Exit, input};
 
 pub use screen::reference_result;
+
+/// The allowed widths and heights of a screen, in pixels.
+const SIDES: RangeInclusive<u16> = 200..=3_840;
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -34,6 +43,23 @@ pub struct Args {
     /// Print the texts to translate as JSON, from catalog key to text with markup, instead of checking
     #[arg(long)]
     texts: bool,
+    /// Write the frames of each step to sheets in this folder, and list how long each label is shown, instead of checking
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["names", "texts"])]
+    filmstrip: Option<PathBuf>,
+    /// The playback time between the frames of a filmstrip
+    #[arg(long, value_name = "TIME", default_value = "250ms", value_parser = input::parse_duration, requires = "filmstrip")]
+    every: Micros,
+    /// The size of the canvas and the panels together, in pixels. The default is that on a screen of 1280×720
+    #[arg(long, value_name = "WxH", default_value = "934x620", value_parser = parse_size)]
+    size: (f32, f32),
+}
+
+fn parse_size(text: &str) -> Result<(f32, f32), String> {
+    let side = |side: &str| side.trim().parse::<u16>().ok().filter(|side| SIDES.contains(side)).map(f32::from);
+    let size = text.split_once(['x', 'X', '×']).and_then(|(width, height)| side(width).zip(side(height)));
+    size.ok_or_else(|| {
+        format!("expected a width and a height from {} to {}, such as 390x400", SIDES.start(), SIDES.end())
+    })
 }
 
 /// What checking a step or a whole lesson found.
@@ -76,12 +102,20 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     if count == 0 {
         return Err(CliError::new(format!("{}: there is no guided lesson; see docs/lessons.md", args.input)));
     }
+    if let Some(folder) = &args.filmstrip {
+        for index in (0..count).filter(|index| only.is_none_or(|only| only == *index)) {
+            filmstrip::write(&document, index, args.size, args.every, folder)?
+                .iter()
+                .try_for_each(|line| out.line(line))?;
+        }
+        return Ok(Exit::Success);
+    }
     let mut failures = 0;
     for (index, step) in
         document.guided_steps().iter().enumerate().filter(|(index, _)| only.is_none_or(|only| only == *index))
     {
         let mut findings = Findings::default();
-        screen::check(&document, index, &mut findings);
+        screen::check(&document, index, args.size, &mut findings);
         runs::check(&document, index, args.runs, &mut findings);
         style::check_step(&document, index, &mut findings);
         out.line(format_args!("{}. {}", index + 1, step.title))?;

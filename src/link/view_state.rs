@@ -18,6 +18,8 @@ pub(crate) const LESSON_VIEW: &str = "lesson";
 /// Like [`LESSON_VIEW`], but the page shows only what the step needs.
 pub(crate) const GUIDED_VIEW: &str = "guided";
 
+/// The name in links that follows the request of the selected message.
+pub(crate) const FOLLOW_VIEW: &str = "follow";
 /// The time ranges of the charts, by their names in links. The first is the default.
 pub const RANGES: [&str; 3] = ["20s", "2min", "all"];
 
@@ -90,6 +92,7 @@ pub struct ViewState {
     pub speed: Option<f64>,
     pub selection: Option<SelectedItem>,
     /// The open views, from [`VIEWS`] and [`STATE_VIEW`], and `lesson` or `guided` for the experiment of a lesson step.
+    /// With `follow`, the request of the selected message plays hop by hop.
     pub views: Vec<String>,
     /// The open lesson step, counted from 1. Defaults to the first.
     pub step: Option<u32>,

@@ -62,6 +62,17 @@ pub struct Panel {
     pub(crate) legend: Vec<Chip>,
     /// The labeled faults of a plot.
     pub(crate) bands: Vec<Band>,
+    pub(crate) marks: PlotMarks,
+}
+
+/// What a lesson step points out on a plot.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct PlotMarks {
+    /// Horizontal lines, with their labels.
+    pub lines: Vec<(f64, String)>,
+    pub peak: Option<(Time, f64)>,
+    /// The moment that the canvas shows, if that is before the plot's end.
+    pub held_at: Option<Time>,
 }
 
 /// The importance of a panel.
@@ -99,7 +110,17 @@ impl Panel {
         widget: Widget,
     ) -> Panel {
         let (title, note) = (title.into(), note.into());
-        Panel { id, title, note, priority, widget, control: None, legend: Vec::new(), bands: Vec::new() }
+        Panel {
+            id,
+            title,
+            note,
+            priority,
+            widget,
+            control: None,
+            legend: Vec::new(),
+            bands: Vec::new(),
+            marks: PlotMarks::default(),
+        }
     }
 
     pub(crate) fn with_legend(self, legend: impl IntoIterator<Item = Chip>) -> Panel {
@@ -207,6 +228,16 @@ pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
 /// Returns the subjects of the systems that have a matching component kind.
 pub(crate) fn subjects(is_match: &dyn Fn(&'static str) -> bool) -> impl Iterator<Item = &'static Subject> + use<> {
     views_with(is_match).into_iter().flat_map(|view| view.subjects)
+}
+
+/// Returns the cards of a subject, or else of the panels with this ID.
+pub(crate) fn cards(scope: &Scope, id: &str) -> Vec<Card> {
+    let has_kind = |kind| scope.has_kind(kind);
+    if let Some(subject) = subjects(&has_kind).find(|subject| subject.id == id) {
+        return (subject.cards)(scope);
+    }
+    let panels = views_with(&has_kind).into_iter().flat_map(|view| (view.panels)(scope));
+    panels.filter(|panel| panel.id == id).flat_map(|panel| panel.cards()).collect()
 }
 
 /// Returns the template and utilization of the group that limits throughput, or would be the first to.

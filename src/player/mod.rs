@@ -30,7 +30,8 @@ mod text;
 
 pub use action::{
     Action, BreakpointAction, BreakpointDraft, BreakpointKind, ChartAction, ChartRange, ChartSeries, CodeAction,
-    CompareAction, FaultAction, GuideAction, SelectionAction, Severity, StateMode, StopKind, TraceAction, ViewAction,
+    CompareAction, FaultAction, GuideAction, SelectionAction, Severity, StateMode, StopKind, StoryAction, TraceAction,
+    ViewAction,
 };
 #[cfg(target_arch = "wasm32")]
 pub(crate) use coordinator::PosterState;
@@ -55,6 +56,8 @@ pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
 pub use panels::comparison::{ComparisonModel, comparison, comparison_sides};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use panels::fault_bars::{FaultBar, fault_bars};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use panels::guide::is_button_below;
 pub use panels::guide::{GuideModel, ResultModel, guide, guide_parameters, guide_tools};
 pub use panels::inspector::{InboxItem, InspectorModel, NodeLogEntry, RelatedItem, inspector};
 pub use panels::keys::{charts_key, key_action, space_time_key, trace_key};

@@ -420,6 +420,8 @@ schema! {
         pub setup: Option<StepSetup> [silent],
         /// What the step shows. Defaults to the canvas alone.
         pub screen: Option<Screen> [silent],
+        /// How the canvas tells the step.
+        pub story: Option<super::StepStory> [silent],
         /// The prediction to ask for, or the goal of a challenge.
         pub question: String [silent],
         /// From 2 to 4 plausible answers to the question.

@@ -2,6 +2,7 @@
 //! its result. `docs/lessons.md` describes them for authors.
 
 mod expression;
+mod story;
 mod tool;
 
 use crate::model::Settings;
@@ -12,6 +13,7 @@ use super::schema::{keyword_schema, schema};
 use super::{Condition, Document, Lesson, LessonStep, UnresolvedAction};
 
 pub(crate) use expression::{evaluate, is_true};
+pub use story::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory};
 pub use tool::LessonTool;
 
 /// How long a step waits for a condition that does not occur, in seconds of playback.
@@ -307,12 +309,28 @@ impl LessonStep {
             ("setup.pause_when".to_owned(), self.setup.as_ref().and_then(|setup| setup.pause_when.as_ref())),
             ("result.until".to_owned(), self.result.as_ref().and_then(|result| result.until.as_ref())),
         ];
+        let hold = self.story.as_ref().and_then(|story| story.hold.as_ref()?.when.as_ref());
+        conditions.push(("story.hold.when".to_owned(), hold));
         conditions.extend(self.values.iter().map(|(name, value)| (format!("values.{name}.time"), value.time.as_ref())));
         for (path, script) in self.scripts() {
             let entries = script.iter().enumerate();
             conditions.extend(entries.map(|(index, entry)| (format!("{path}[{index}].when"), entry.when.as_ref())));
         }
         conditions.into_iter().filter_map(|(path, condition)| Some((path, condition?))).collect()
+    }
+
+    /// Returns the events that the step counts, waits for or lists in its story.
+    pub(crate) fn named_events(&self) -> Vec<String> {
+        let mut events: Vec<String> = self.values.values().filter_map(|value| value.event.clone()).collect();
+        events.extend(self.story.iter().flat_map(|story| story.events.clone()));
+        for (_, condition) in self.conditions() {
+            condition.for_each_leaf(&mut |leaf| {
+                if let Condition::Happened { what, .. } = leaf {
+                    events.push(what.clone());
+                }
+            });
+        }
+        events
     }
 
     /// Returns every text of the experiment that has lesson markup, each with its path in the step.

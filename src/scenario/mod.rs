@@ -83,7 +83,6 @@ pub use property::{CheckRule, MIN_CHECK_INTERVAL, Property, StoredVerdict};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use recording::{CheckOutcome, History, Syntax};
 pub use recording::{Recording, RecordingOptions};
-#[cfg(not(target_arch = "wasm32"))]
 pub(crate) use run::Quantity;
 pub(crate) use run::{Experiment, Outcome, Values};
 pub use run::{MAX_VIOLATIONS, Run, Sink, SkippedAction};
@@ -92,3 +91,4 @@ pub use tree::{MAX_NESTING, Tree};
 
 #[doc(hidden)]
 pub use crate::compat::scenario::*;
+pub use lesson::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory};

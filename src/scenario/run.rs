@@ -23,9 +23,7 @@ use super::{ConditionWatcher, Document, LessonStep, Problem, SimAction};
 
 pub(crate) use experiment::{Experiment, Outcome};
 use faults::PlanState;
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) use measurements::Quantity;
-pub(crate) use measurements::Values;
+pub(crate) use measurements::{Quantity, Values};
 use overrides::Overrides;
 pub use verdicts::SkippedAction;
 

@@ -5,6 +5,7 @@ mod calls;
 mod code;
 mod lesson;
 mod properties;
+mod story;
 mod zones;
 
 use crate::common::calls::MAX_REPLICAS;

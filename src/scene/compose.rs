@@ -14,10 +14,9 @@ impl DisplayList {
     /// record, so each run in an image needs its own number.
     pub(crate) fn append(&mut self, other: &DisplayList, origin: Point, run: usize) {
         let record = |id: RecordId| RecordId(id.0 | (run as u64) << RUN_SHIFT);
-        let first_text = self.live.texts.len();
-        self.message_labels.extend(other.message_labels.iter().map(|(id, text)| (record(*id), first_text + text)));
         let moved = |dot: &Dot| Dot { x: dot.x + origin.x, y: dot.y + origin.y, record: record(dot.record), ..*dot };
         self.dots.extend(other.dots.iter().map(moved));
+        // The labels of the other list become part of its overlay, like any other text.
         self.ground.append(&other.ground, origin);
         self.live.append(&other.live, origin);
         self.over.append(&other.over, origin);

@@ -6,9 +6,11 @@ use crate::sim::{NodeId, SortedMap, Status};
 
 use super::collapsed::CollapsedGroups;
 use super::fit::glyph_scale;
-use super::geometry::{Path, Point, length};
-use super::glyph::{Sprite, edge_distance, glyph_for_kind, half_size, radius};
+use super::geometry::{BoundingBox, Path, Point, length};
+use super::glyph::{Sprite, draw_card, edge_distance, glyph_for_kind, half_size, radius};
+use super::layer::{Layer, Pen};
 use super::layout::Layout;
+use super::narration::Narration;
 use super::stack::Stack;
 use super::view::View;
 
@@ -27,7 +29,7 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
     let draws_all = (0..glyphs.len() as u32).all(|template| view.draws(template) || layout.focus().hides(template));
     let removed_sprite = |id: NodeId| {
         let at = layout.position(id).filter(|_| draws_all)?;
-        Some(Sprite { at: view.to_screen(at), glyph: Glyph::Worker, family: Family::Work })
+        Some(Sprite { at: view.to_screen(at), glyph: Glyph::Worker, family: Family::Work, card: None })
     };
     for (next, node) in world.nodes() {
         while id < next {
@@ -36,7 +38,8 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
         }
         let (glyph, family) = glyphs.get(node.template as usize).copied().unwrap_or((Glyph::Worker, Family::Work));
         let at = layout.position(next).filter(|_| view.draws(node.template));
-        sprites.push(at.map(|at| Sprite { at: view.to_screen(at), glyph, family }));
+        let card = layout.card_half_size(node.template);
+        sprites.push(at.map(|at| Sprite { at: view.to_screen(at), glyph, family, card }));
         id.0 += 1;
     }
     // Removed nodes with IDs above the last existing node appear only in the layout.
@@ -51,6 +54,7 @@ pub(super) struct Scene<'a> {
     pub world: &'a World,
     pub view: &'a View,
     pub layout: &'a Layout,
+    pub narration: &'a Narration<'a>,
     pub sprites: &'a [Option<Sprite>],
     /// The scale factor of glyphs.
     pub scale: f32,
@@ -65,12 +69,19 @@ pub(super) struct Scene<'a> {
 }
 
 impl<'a> Scene<'a> {
-    pub fn new(world: &'a World, view: &'a View, layout: &'a Layout, sprites: &'a [Option<Sprite>]) -> Scene<'a> {
+    pub fn new(
+        world: &'a World,
+        view: &'a View,
+        layout: &'a Layout,
+        narration: &'a Narration<'a>,
+        sprites: &'a [Option<Sprite>],
+    ) -> Scene<'a> {
         let scale = glyph_scale(layout, view.camera.zoom, view.scale());
         let mut scene = Scene {
             world,
             view,
             layout,
+            narration,
             sprites,
             scale,
             is_detailed: false,
@@ -139,7 +150,34 @@ impl<'a> Scene<'a> {
     /// Half the width and height of a glyph, in pixels.
     pub fn half_size(&self, sprite: &Sprite) -> (f32, f32) {
         let (w, h) = half_size(sprite.glyph);
-        (w * self.scale, h * self.scale)
+        sprite.card.map_or((w * self.scale, h * self.scale), |half| (half.x, half.y))
+    }
+
+    /// The box that no text may enter.
+    pub fn body(&self, sprite: &Sprite) -> BoundingBox {
+        match sprite.card {
+            Some(half) => {
+                BoundingBox { min: sprite.at.offset(half.x, half.y, -1.0), max: sprite.at.offset(half.x, half.y, 1.0) }
+            }
+            None => BoundingBox::around(sprite.at, self.body_half_size(sprite)),
+        }
+    }
+
+    /// The distance from a node's center to its outline along a unit vector, in pixels.
+    pub fn edge_distance(&self, sprite: &Sprite, dx: f32, dy: f32) -> f32 {
+        match sprite.card {
+            Some(half) => (half.x / dx.abs().max(1e-6)).min(half.y / dy.abs().max(1e-6)),
+            None => edge_distance(sprite.glyph, dx, dy) * self.scale,
+        }
+    }
+
+    /// Draws a line around a node, `gap` pixels from it.
+    pub fn draw_outline(&self, layer: &mut Layer, id: NodeId, gap: f32, pen: Pen) {
+        let Some(sprite) = self.sprite(id).filter(|_| self.world.node(id).is_some()) else { return };
+        match sprite.card {
+            Some(half) => draw_card(layer, sprite.at, half, gap.min(4.0), None, pen),
+            None => layer.circle(sprite.at, self.radius(sprite) + gap, None, Some(pen)),
+        }
     }
 
     /// Half the side of the square that no text may enter, in pixels.
@@ -166,8 +204,7 @@ impl<'a> Scene<'a> {
         let bend = self.layout.bend(from, to) * length(uy * stretch.x, ux * stretch.y).min(self.scale);
         let middle = a.at.mix(b.at, 0.5);
         if bend == 0.0 {
-            let (start_inset, end_inset) =
-                (edge_distance(a.glyph, ux, uy) * self.scale, edge_distance(b.glyph, -ux, -uy) * self.scale);
+            let (start_inset, end_inset) = (self.edge_distance(a, ux, uy), self.edge_distance(b, -ux, -uy));
             // If the nodes overlap, keep a very short path so that it still has a direction.
             let (start_inset, end_inset) = if start_inset + end_inset < distance {
                 (start_inset, end_inset)
@@ -184,7 +221,7 @@ impl<'a> Scene<'a> {
             sprite.at.offset(
                 dx / distance,
                 dy / distance,
-                (edge_distance(sprite.glyph, dx / distance, dy / distance) * self.scale).min(distance),
+                self.edge_distance(sprite, dx / distance, dy / distance).min(distance),
             )
         };
         Some(Path { from: exit_point(a), control: via, to: exit_point(b), is_straight: false })

@@ -9,6 +9,7 @@ use super::geometry::{BoundingBox, Point, path_distance, segment_distance};
 use super::glyph::Sprite;
 use super::layer::{Anchor, Layer};
 use super::placer::TextPlacer;
+use super::tags::Tag;
 use super::theme::ColorRole;
 
 /// A symbol inside a dot.
@@ -108,6 +109,19 @@ pub(super) struct StatusLine {
     pub is_name_complete: bool,
 }
 
+/// The place of a card on the canvas, and what the canvas knows about its node.
+#[derive(Clone, Debug)]
+pub(crate) struct CardFrame {
+    pub node: NodeId,
+    /// The center.
+    pub at: Point,
+    pub half_size: Point,
+    pub title: String,
+    /// The node's fault or queue, with its color.
+    pub status: Option<(String, ColorRole)>,
+    pub is_down: bool,
+}
+
 /// The contents of one frame. Reuse the list between frames: it keeps its allocations, and also its ground layer while
 /// that is unchanged.
 #[derive(Clone, Debug, Default)]
@@ -138,8 +152,14 @@ pub struct DisplayList {
     pub(super) boundary: Vec<(Point, Point)>,
     /// The centers of the handles from which arrows are dragged.
     pub(super) handles: Vec<(NodeId, Point)>,
-    /// The messages that have a label, each with its index among the live layer's texts.
-    pub(super) message_labels: Vec<(RecordId, usize)>,
+    /// The labels that travel with messages. They stay from frame to frame, so that none jumps or blinks.
+    pub(crate) tags: Vec<Tag>,
+    /// The indices of the overlay's first item and first text that belong to those labels. Each has one of both.
+    pub(super) tags_from: (usize, usize),
+    /// The captions in the footer, for the checks of a lesson.
+    pub(crate) captions: Vec<String>,
+    /// The nodes that are drawn as cards, for the caller to fill.
+    pub(crate) cards: Vec<CardFrame>,
     /// A buffer that is reused between frames.
     pub(super) sprites: Vec<Option<Sprite>>,
 }
@@ -166,7 +186,8 @@ impl DisplayList {
             layer.clear();
         }
         self.dots.clear();
-        self.message_labels.clear();
+        self.tags.clear();
+        self.cards.clear();
         self.hits.clear();
         self.ground_key = 1;
     }

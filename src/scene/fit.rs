@@ -15,6 +15,8 @@ const HEADING_HEIGHT: f32 = 11.0;
 /// The room that the boxes of a map and their titles take around a node, in pixels.
 const ZONE_MARGIN: f32 = 12.0;
 const REGION_MARGIN: f32 = 26.0;
+/// The room around a card for its marks, in pixels.
+const CARD_MARGIN: f32 = 6.0;
 /// The largest ratio between the scales of the axes for a layout that has a shape to keep, such as a ring.
 const MAX_DISTORTION: f32 = 1.6;
 /// The same on a low canvas.
@@ -42,9 +44,10 @@ pub(super) fn glyph_scale(layout: &Layout, zoom: f32, scale: Point) -> f32 {
     scale_for_zoom(mean_zoom).max(READABLE.min(touching * 0.36)).min(touching * 0.8)
 }
 
-/// Returns the radius of the circle around a node, in pixels.
+/// Returns the radius of the circle around a node, or half the height of its card, in pixels.
 pub(crate) fn node_radius(node: &Node, layout: &Layout, view: &View) -> f32 {
-    radius(glyph_for_kind(node.kind).0) * glyph_scale(layout, view.camera.zoom, view.scale())
+    let round = || radius(glyph_for_kind(node.kind).0) * glyph_scale(layout, view.camera.zoom, view.scale());
+    layout.card_half_size(node.template).map_or_else(round, |half| half.y)
 }
 
 /// How far the picture extends beyond the outermost node centers along one axis, in pixels.
@@ -121,7 +124,7 @@ pub(super) fn fit(view: &View, layout: &Layout) -> (Camera, Point) {
             x.include(at.x, scale.x, -dx, dx);
             y.include(at.y, scale.y, -dy, dy);
         }
-        if !layout.headings().is_empty() {
+        if !layout.headings().is_empty() && !layout.has_cards() {
             y.margins.before = y.margins.before.max(STAR_REACH * glyph + HEADING_GAP + HEADING_HEIGHT);
         }
         scale = scales(view, layout, &x, &y);
@@ -141,6 +144,7 @@ fn scales(view: &View, layout: &Layout, x: &Axis, y: &Axis) -> Point {
     let zoom = x.filling_scale().min(y.filling_scale()).clamp(MIN_ZOOM, FIT_ZOOM);
     let limit = match layout.kind() {
         _ if layout.footprints().is_empty() => zoom * MAX_DISTORTION,
+        _ if layout.has_cards() => MAX_AXIS_SCALE,
         LayoutKind::Tiers | LayoutKind::Rows | LayoutKind::Grid | LayoutKind::Map => MAX_AXIS_SCALE,
         LayoutKind::Ring | LayoutKind::Force if view.aspect() == Aspect::Low => zoom * MAX_LOW_DISTORTION,
         LayoutKind::Ring | LayoutKind::Force => zoom * MAX_DISTORTION,
@@ -169,6 +173,9 @@ struct Reach {
 
 impl Reach {
     fn of(footprint: &Footprint, glyph: f32, font: Font, is_beside: bool, view: &View, layout: &Layout) -> Reach {
+        if let Some(half) = footprint.template.and_then(|template| layout.card_half_size(template)) {
+            return Reach { side: half.x + CARD_MARGIN, up: half.y + 2.0 * CARD_MARGIN, down: half.y + CARD_MARGIN };
+        }
         let body = (footprint.radius + ARC_REACH) * glyph;
         let name = (footprint.name_width * font.name_size).min(font.max_name_width);
         let width = if footprint.has_status && name > 0.0 { name.max(MIN_STATUS_WIDTH) } else { name };

@@ -1,13 +1,14 @@
-//! Flows: where messages are too dense to distinguish, a stream of beads replaces their dots. Its width shows the
-//! message rate, and its speed matches theirs.
+//! Flows: where messages are too dense to distinguish, or too fast to follow, a stream of beads replaces
+//! their dots. Its strength shows the message rate. The beads drift at one calm speed, which shows only the direction.
 
-use crate::model::{Family, MessageRole};
-use crate::sim::{Micros, NodeId};
+use crate::model::Family;
+use crate::sim::NodeId;
 
 use super::context::Scene;
 use super::display_list::DisplayList;
 use super::geometry::{Point, bezier};
-use super::layer::{BEAD_SPACING, Dash, Item, Pen};
+use super::layer::{Dash, Item, Pen};
+use super::messages::is_reply;
 use super::theme::{ColorRole, FAMILIES};
 
 /// The maximum number of nodes for which messages are counted per link. With more, messages are always dots.
@@ -20,6 +21,8 @@ const MAX_DOTS_PER_LINK: u32 = 6;
 const ENTER_FLOW_SPACING: f32 = 7.0;
 /// A flow turns back into dots when the mean spacing exceeds this, for hysteresis.
 const EXIT_FLOW_SPACING: f32 = 10.0;
+/// The playback time in which a bead moves to the place of the next, in seconds.
+const BEAD_SECONDS: f64 = 0.4;
 /// How far to the right of its link a flow runs.
 const LANE_OFFSET: f32 = 4.0;
 
@@ -37,11 +40,6 @@ impl LinkTraffic {
     fn dominant_family(&self) -> Family {
         let dominant = (0..FAMILIES.len()).max_by_key(|index| self.family_counts[*index]).unwrap_or(0);
         FAMILIES[dominant]
-    }
-    /// Returns the mean delay, rounded up to a power of two so that it rarely changes and the beads do not jump.
-    fn mean_delay(&self) -> Micros {
-        let mean = (self.count as f32 * 1e6 / self.rate.max(1e-3)) as u64;
-        Micros(mean.max(1000).next_power_of_two())
     }
 }
 
@@ -85,8 +83,7 @@ fn count_in_flight(scene: &Scene, size: usize) -> TrafficMatrix {
         link.rate += 1e6 / (flight.due.since(flight.sent).0.max(1) as f32);
         let family = &mut link.family_counts[flight.message.family() as usize];
         *family = family.saturating_add(1);
-        let is_reply = matches!(flight.message.form(), MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse);
-        link.replies += u32::from(is_reply);
+        link.replies += u32::from(is_reply(&flight.message));
     }
     TrafficMatrix { size, cells }
 }
@@ -96,6 +93,17 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
     match traffic {
         Some(traffic) => draw(scene, traffic, list),
         None => list.flow_links.clear(),
+    }
+    for stream in scene.narration.streams.iter().filter(|_| scene.collapsed.is_none()) {
+        let is_drawn = list.flow_links.binary_search(&(stream.from, stream.to)).is_ok();
+        let Some(path) = scene.path(stream.from, stream.to).filter(|_| !is_drawn) else { continue };
+        // A few levels keep the flow steady, and an animated SVG small.
+        let level = libm::roundf(libm::log2f(stream.rate * 4.0)).min(10.0);
+        if level >= 0.0 && !list.cut_links.get(&scene.line_key(stream.from, stream.to)).is_some_and(|is_cut| *is_cut) {
+            let opacity = (0.3 + 0.1 * level).min(1.0) * if scene.narration.is_told { 0.65 } else { 0.9 };
+            let beads = Pen::new(ColorRole::Family(stream.family), 2.5 + 0.4 * level).alpha((255.0 * opacity) as u8);
+            draw_beads(scene, list, (path.from, path.control, path.to), beads, stream.is_reply);
+        }
     }
 }
 
@@ -134,7 +142,12 @@ fn flow_width(rate: f32) -> f32 {
     2.5 + 1.5 * libm::log10f(1.0 + rate)
 }
 
-fn draw_flow(scene: &Scene, list: &mut DisplayList, (from, via, to): (Point, Point, Point), link: &LinkTraffic) {
+fn draw_flow(scene: &Scene, list: &mut DisplayList, curve: (Point, Point, Point), link: &LinkTraffic) {
+    let pen = Pen::new(ColorRole::Family(link.dominant_family()), flow_width(link.rate));
+    draw_beads(scene, list, curve, pen, link.replies * 2 > link.count);
+}
+
+fn draw_beads(scene: &Scene, list: &mut DisplayList, (from, via, to): (Point, Point, Point), pen: Pen, is_reply: bool) {
     let length = from.distance(to);
     if length < 2.0 || !(scene.is_visible(from, length) && scene.is_visible(to, length)) {
         return;
@@ -142,15 +155,12 @@ fn draw_flow(scene: &Scene, list: &mut DisplayList, (from, via, to): (Point, Poi
     let (dx, dy) = ((to.x - from.x) / length, (to.y - from.y) / length);
     let lane = |at: Point| at.offset(-dy, dx, LANE_OFFSET);
     let (from, via, to) = (lane(from), lane(via), lane(to));
-    let color = ColorRole::Family(link.dominant_family());
-    let width = flow_width(link.rate);
-    // The time that a message takes to cover one bead spacing.
-    let period = (link.mean_delay().0 as f32 * (BEAD_SPACING / length)).max(1.0) as u64;
-    let phase = if scene.view.reduced_motion { 0 } else { scene.world.now().0 % period * 256 / period };
-    let track = Pen::new(color, width + 2.0).alpha(55);
-    let beads = Pen::new(color, width).dash(Dash::Flowing(phase as u8));
+    let Pen { ink: color, width, alpha, .. } = pen;
+    let turns = if scene.view.reduced_motion { 0.0 } else { scene.narration.clock / BEAD_SECONDS };
+    let track = Pen::new(color, width + 2.0).alpha(alpha / 5);
+    let beads = pen.dash(Dash::Flowing(((turns - libm::floor(turns)) * 256.0) as u8));
     // Beads of replies are hollow, as dots of replies are.
-    let hollow = (link.replies * 2 > link.count).then_some(Pen { ink: ColorRole::Paper, width: width * 0.45, ..beads });
+    let hollow = is_reply.then_some(Pen { ink: ColorRole::Paper, width: width * 0.45, alpha: 255, ..beads });
     for pen in [Some(track), Some(beads), hollow].into_iter().flatten() {
         list.live.items.push(Item::Curve { from, via, to, pen });
     }

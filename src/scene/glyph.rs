@@ -17,6 +17,8 @@ pub(super) struct Sprite {
     pub at: Point,
     pub glyph: Glyph,
     pub family: Family,
+    /// Half the width and the height in pixels, if the node is drawn as a card.
+    pub card: Option<Point>,
 }
 
 /// Returns the glyph and color family of a component kind. An unknown kind is drawn as a worker.
@@ -62,6 +64,12 @@ pub fn draw(
     } else {
         layer.circle(at, half, fill, pen);
     }
+}
+
+/// Draws the body of a card, grown by `outset` pixels on every side.
+pub(super) fn draw_card(layer: &mut Layer, at: Point, half: Point, outset: f32, fill: Option<ColorRole>, pen: Pen) {
+    let (w, h) = (half.x + outset, half.y + outset);
+    layer.rect(at.offset(w, h, -1.0), (2.0 * w, 2.0 * h), 10.0 + outset, fill, Some(pen));
 }
 
 /// Draws a five-pointed star.

@@ -95,7 +95,14 @@ fn draw_shapes(scene: &Scene, list: &mut DisplayList) {
             list.ground.circle(sprite.at, radius + 9.0 * scene.scale, None, Some(pen));
         }
         let target = Target::Node(stack.map_or(id, |stack| stack.target));
-        list.hits.push(Hit { target, area: HitArea::Disc { at: sprite.at, radius } });
+        let Some(half) = sprite.card else {
+            list.hits.push(Hit { target, area: HitArea::Disc { at: sprite.at, radius } });
+            continue;
+        };
+        // A grid of discs covers a card.
+        let cells = (-2..=2i8).flat_map(|x| (-2..=2i8).map(move |y| (f32::from(x) * half.x, f32::from(y) * half.y)));
+        let disc = |(x, y)| HitArea::Disc { at: sprite.at.offset(x, y, 0.4), radius: 0.29 * half.x.max(half.y) };
+        list.hits.extend(cells.map(|cell| Hit { target, area: disc(cell) }));
     }
 }
 
@@ -103,7 +110,7 @@ fn draw_shapes(scene: &Scene, list: &mut DisplayList) {
 fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas: &[areas::Area]) {
     for (_, _, sprite) in scene.shapes().filter(|(_, _, sprite)| scene.is_detailed && scene.is_visible(sprite.at, 60.0))
     {
-        let BoundingBox { min, max } = BoundingBox::around(sprite.at, scene.body_half_size(sprite));
+        let BoundingBox { min, max } = scene.body(sprite);
         list.placer.reserve(min, max);
     }
     let titles = |is_minor: bool| areas.iter().filter(move |area| area.is_minor == is_minor).map(areas::Area::title);
@@ -112,6 +119,13 @@ fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas
     }
     // An overlay covers the top margin.
     list.placer.reserve(Point::default(), Point::new(scene.view.width, scene.view.insets.top));
+    let footer_top = scene.view.height - scene.view.insets.bottom;
+    if scene.narration.footer.height > 0.0 {
+        list.placer.reserve(
+            Point::new(0.0, footer_top),
+            Point::new(scene.view.width, footer_top + scene.narration.footer.height),
+        );
+    }
     let mut lines = list.boundary.clone();
     if links.len() <= MAX_AVOIDED_LINKS {
         lines.extend(links.iter().filter(|link| !link.is_faint()).flat_map(|link| link.path.segments()));
@@ -133,7 +147,7 @@ fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas
         placer.place(&mut list.ground, title);
     }
     if scene.is_detailed {
-        let ends = list.boundary.iter().flat_map(|(from, to)| [0.04, 0.96, 0.5].map(|t| from.mix(*to, t)));
+        let ends = list.boundary.iter().flat_map(|(from, to)| [0.12, 0.88, 0.3, 0.7, 0.5].map(|t| from.mix(*to, t)));
         let _ = ends
             .map(|at| Text { weight: 600, ..Text::label(at, "partition", ColorRole::WarnText) })
             .any(|label| placer.place_near(&mut list.ground, 8.0, &label));
@@ -157,6 +171,8 @@ fn cache_key(scene: &Scene) -> u64 {
     for (id, node) in scene.world.nodes() {
         hasher.write_word(u64::from(id.0) << 8 | (node.status as u64) << 1 | u64::from(is_degraded(node)));
         hasher.write_text(&node.name);
+        let card = scene.layout.card_half_size(node.template).unwrap_or_default();
+        hasher.write_word(u64::from(card.x.to_bits()) << 32 | u64::from(card.y.to_bits()));
         if let Some(badge) = scene.badges.get(&id) {
             let shows_value = scene.sprite(id).is_some_and(|sprite| bodies::value_size(scene, sprite, badge).is_some());
             (badge.hue, badge.solid, shows_value, badge.successor).hash(&mut hasher);

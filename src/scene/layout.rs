@@ -5,6 +5,7 @@
 //! positions persist across calls of [`Layout::update`], even for removed nodes, so rewinding shows nodes where they
 //! were. Everything else is derived from the plan and the world.
 
+mod cards;
 mod focus;
 mod footprint;
 mod force;
@@ -24,6 +25,7 @@ use super::glyph;
 use super::hasher::ChangeHasher;
 pub use crate::scenario::Layout as LayoutKind;
 
+pub(crate) use cards::CardGroups;
 pub(crate) use focus::{Focus, Stacking};
 pub(super) use footprint::Footprint;
 pub(super) use lanes::MAX_LANE_MARGIN;
@@ -201,6 +203,7 @@ pub struct Layout {
     /// The offsets between nodes, in sums of their radii, of which one is the shortest however the axes are scaled.
     tightest_gaps: Vec<Point>,
     group_titles: SortedMap<u32, String>,
+    cards: cards::Cards,
 }
 
 impl Layout {

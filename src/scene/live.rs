@@ -34,10 +34,12 @@ const MAX_BADGES: usize = 24;
 pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut DisplayList) {
     if let Some(groups) = &scene.collapsed {
         super::overview::draw_status(scene, groups, traffic, &mut list.live);
+        list.tags.clear();
         return;
     }
     let mut placer = list.placer.clone();
     status::draw(scene, &mut placer, list);
+    list.cards.extend(scene.shapes().filter_map(|(id, node, sprite)| status::card_frame(scene, id, node, sprite)));
     for (id, node, sprite) in scene.shapes().filter(|(id, ..)| scene.is_detailed || scene.stack(*id).is_some()) {
         if !scene.is_visible(sprite.at, 60.0) {
             continue;
@@ -59,6 +61,7 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
     }
     super::architecture::draw_selected_arrow(scene, list);
     super::architecture::draw_bottleneck(scene, &mut placer, &mut list.live);
+    super::evidence::draw(scene, &mut placer, list);
     for (id, badge) in scene.badges.iter().filter(|_| scene.is_detailed) {
         if let Some((sprite, waited)) = scene.sprite(*id).zip(badge.waiting.filter(|waited| *waited >= NOTICEABLE_WAIT))
         {
@@ -67,7 +70,7 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
                 tr!("waiting {}", format_duration(Micros(waited.0 / 100_000 * 100_000))),
                 ColorRole::WarnText,
             );
-            placer.place_near(&mut list.live, scene.radius(sprite) + 1.0, &label);
+            placer.place_near(&mut list.live, scene.half_size(sprite).1.max(scene.radius(sprite)) + 2.0, &label);
         }
     }
     if !scene.view.led.is_empty() {
@@ -80,6 +83,7 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
     let arrowheads = list.dots.iter().filter(|dot| dot.arrow).take(MAX_HIGHLIGHTED);
     arrowheads.filter_map(|dot| bounding_box(dot.arrowhead())).for_each(|(min, max)| placer.reserve(min, max));
     label_messages(scene, &mut placer, list);
+    super::tags::draw(scene, list);
     if let Some((from, to)) = scene.view.divider {
         list.over.line(from, to, Pen::new(ColorRole::Warn, 2.5).dash(Dash::Dashed));
     }
@@ -109,11 +113,14 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
 }
 
 fn draw_node_state(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Node, badge: Option<&Badge>) {
-    layer.texts.extend(badge.and_then(|badge| badge_text(scene, sprite, badge)));
+    layer.texts.extend(badge.filter(|_| sprite.card.is_none()).and_then(|badge| badge_text(scene, sprite, badge)));
     let now = scene.world.now();
-    let arc_radius = scene.radius(sprite) + 5.0 * scene.scale;
+    let (arc_center, arc_radius) = match sprite.card {
+        Some(half) => (sprite.at.offset(half.x - 11.0, 11.0 - half.y, 1.0), 5.0),
+        None => (sprite.at, scene.radius(sprite) + 5.0 * scene.scale),
+    };
     let arc = |layer: &mut Layer, turn: f32, color: ColorRole| {
-        layer.items.push(Item::Arc { at: sprite.at, radius: arc_radius, turn, pen: Pen::new(color, 2.0) });
+        layer.items.push(Item::Arc { at: arc_center, radius: arc_radius, turn, pen: Pen::new(color, 2.0) });
     };
     match node.status {
         Status::Starting if node.machine.startup > Micros::ZERO => {
@@ -151,7 +158,8 @@ fn draw_node_state(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Nod
 fn draw_fault_icons(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Node) {
     let scale = scene.scale;
     let offset = scene.radius(sprite) * 0.72 + 4.0 * scale;
-    let mut at = Point::new(sprite.at.x - offset, sprite.at.y - offset);
+    let reach = sprite.card.unwrap_or(Point::new(offset, offset));
+    let mut at = sprite.at.offset(reach.x, reach.y, -1.0);
     let pen = Pen::new(ColorRole::Warn, 1.5);
     let radius = 5.5 * scale.max(0.7);
     if !node.clock.is_accurate(scene.world.now()) {
@@ -180,7 +188,9 @@ fn draw_queue(
     let color = if is_full { ColorRole::Warn } else { ColorRole::Family(sprite.family) };
     let (pitch, rows) = (7.0 * scene.scale.min(1.1), waiting.min(QUEUE_ROWS));
     let corner = |side: f32, column: usize| {
-        let x = sprite.at.x + side * (scene.radius(sprite) + 1.0 + (column + 1) as f32 * pitch) - pitch * 0.4;
+        let x = sprite.at.x
+            + side * (sprite.card.map_or(scene.radius(sprite), |half| half.x) + 1.0 + (column + 1) as f32 * pitch)
+            - pitch * 0.4;
         Point::new(x, sprite.at.y - rows as f32 * 0.5 * pitch)
     };
     let far_corner = |corner: Point| corner.offset(0.8, rows as f32, pitch);
@@ -237,11 +247,7 @@ fn draw_drop_badges(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer) {
 
 fn draw_highlight(scene: &Scene, list: &mut DisplayList, target: Target, pen: Pen) {
     match target {
-        Target::Node(id) => {
-            if let Some(sprite) = scene.sprite(id).filter(|_| scene.world.node(id).is_some()) {
-                list.live.circle(sprite.at, scene.radius(sprite) + 9.0 * scene.scale.max(0.4), None, Some(pen));
-            }
-        }
+        Target::Node(id) => scene.draw_outline(&mut list.live, id, 9.0 * scene.scale.max(0.4), pen),
         Target::Link(a, b) => list.highlight_link(scene, a, b, Pen { width: pen.width + 1.5, ..pen }),
         Target::Flight(record) => {
             if let Some((at, radius)) = find_dot(list, record) {
@@ -287,7 +293,7 @@ fn draw_dragged_link(scene: &Scene, layer: &mut Layer) {
         return;
     }
     let (dx, dy) = ((to.x - sprite.at.x) / length, (to.y - sprite.at.y) / length);
-    let offset = (glyph::edge_distance(sprite.glyph, dx, dy) * scene.scale).min(length);
+    let offset = scene.edge_distance(sprite, dx, dy).min(length);
     layer.line(sprite.at.offset(dx, dy, offset), to, Pen::new(ColorRole::Focus, 2.0).dash(Dash::Dashed));
     layer.circle(to, 4.0, Some(ColorRole::Focus), None);
 }
@@ -378,6 +384,9 @@ fn draw_target_tooltip(scene: &Scene, list: &mut DisplayList, target: Target) {
             let is_name_visible =
                 list.status_lines.iter().any(|status_line| status_line.node == id && status_line.is_name_complete);
             let (Some(node), Some(sprite), false) = (world.node(id), scene.sprite(id), is_name_visible) else { return };
+            if sprite.card.is_some() {
+                return;
+            }
             let appearance = node.appearance();
             let role = Vocabulary::Role.standard(&appearance.role);
             draw_tooltip(&mut list.over, canvas, sprite.at, &[&node.name, &role], ColorRole::Family(sprite.family));

@@ -12,6 +12,7 @@ use super::display_list::{DisplayList, Dot, Mark, Target};
 use super::flows::TrafficMatrix;
 use super::geometry::Point;
 use super::layer::{Pen, Text};
+use super::narration::MIN_DOT_SECONDS;
 use super::placer::TextPlacer;
 use super::theme::ColorRole;
 use super::view::LostMessage;
@@ -24,6 +25,9 @@ const MIN_CURVED_SCALE: f32 = 0.42;
 const MAX_LOSS_LABELS: usize = 6;
 /// Half the width of the cross that marks a loss, in pixels.
 const CROSS_RADIUS: f32 = 4.6;
+/// The radius of a followed message, and the size of the others beside it.
+const FOLLOWED_RADIUS: f32 = 6.0;
+const BACKGROUND_SIZE: f32 = 0.6;
 /// The minimum radius of a dot, in pixels.
 const MIN_RADIUS: f32 = 1.5;
 /// How far to the right of its link a message travels, in pixels, so that opposite directions do not collide.
@@ -35,16 +39,61 @@ const HELD_SPACING: f32 = 11.0;
 /// The minimum zoom at which marks are drawn during playback.
 const MIN_MARK_ZOOM: f32 = 1.3;
 
-/// During playback, messages are labeled if there are at most this many besides heartbeats.
-const SPARSE_THRESHOLD: usize = 6;
 const MAX_LABELS: usize = 6;
 /// Links brighten under their messages if there are at most this many messages.
 pub(super) const MAX_HIGHLIGHTED: usize = 80;
 
 /// Returns a message's progress, from 0 when it is sent to 1 when it is due.
-pub(super) fn progress(now: Time, sent: Time, due: Time) -> f32 {
+pub(crate) fn progress(now: Time, sent: Time, due: Time) -> f32 {
     let (elapsed, total) = (now.since(sent).0, due.since(sent).0);
     if total == 0 { 1.0 } else { (elapsed as f32 / total as f32).min(1.0) }
+}
+
+pub(crate) fn is_reply(message: &Message) -> bool {
+    matches!(message.form(), MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse)
+}
+
+/// Returns the colors of a message's dot and of its label.
+pub(super) fn colors(_scene: &Scene, _ends: [NodeId; 2], message: &Message) -> (ColorRole, ColorRole) {
+    (ColorRole::Family(message.family()), ColorRole::FamilyText(message.family()))
+}
+
+pub(super) fn label_of(scene: &Scene, flight: &InFlightMessage<Message>) -> String {
+    let own = || message_label(scene.world, [flight.from, flight.to], &flight.message);
+    scene.world.expand_names(&scene.narration.labeler.map_or_else(own, |labeler| labeler(flight)))
+}
+
+/// Returns whether a message would be gone before the eye can follow it. A flow stands for it instead.
+fn is_too_fast(scene: &Scene, flight: &InFlightMessage<Message>) -> bool {
+    let seconds_until = scene.narration.seconds_until.filter(|_| !scene.view.paused && !flight.held);
+    seconds_until.is_some_and(|until| until(flight.due) - until(flight.sent) < MIN_DOT_SECONDS)
+}
+
+/// Draws the followed messages, large and with their direction, and the part of the link that each has covered.
+fn draw_followed(scene: &Scene, list: &mut DisplayList) {
+    let size = scene.scale.clamp(0.8, 1.2);
+    for hop in &scene.narration.followed {
+        let Some(path) = scene.path(hop.from, hop.to) else { continue };
+        let (on_path, dx, dy) = path.at(hop.progress);
+        let (at, (ink, _)) =
+            (on_path.offset(-dy, dx, LANE_OFFSET * size), colors(scene, [hop.from, hop.to], hop.message));
+        if !list.cut_links.contains_key(&scene.line_key(hop.from, hop.to)) {
+            list.live.path_behind(&path, Pen::new(ink, 2.0).alpha(170), &list.labels);
+        }
+        list.dots.push(Dot {
+            x: at.x,
+            y: at.y,
+            dx,
+            dy,
+            radius: FOLLOWED_RADIUS * size,
+            tail: 0.0,
+            ink,
+            hollow: is_reply(hop.message),
+            arrow: true,
+            mark: Mark::None,
+            record: hop.record,
+        });
+    }
 }
 
 pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut DisplayList) {
@@ -52,21 +101,27 @@ pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut Di
     if scene.collapsed.is_some() {
         return;
     }
-    let (world, view) = (scene.world, scene.view);
+    let (world, view, narration) = (scene.world, scene.view, scene.narration);
     let is_dense = world.in_flight() > DENSE_THRESHOLD;
     let is_static = view.paused || view.reduced_motion;
     let size = scene.scale.clamp(0.45, 1.3);
     let mut held_offsets: SortedMap<(NodeId, NodeId), f32> = SortedMap::new();
     if is_dense && scene.scale < MIN_CURVED_SCALE {
-        return draw_dense(scene, list);
+        draw_dense(scene, list);
+        return draw_followed(scene, list);
     }
     let mut highlighted: Vec<(NodeId, NodeId)> = Vec::new();
     let focused = [view.hovered, view.selected];
     for flight in world.flights() {
+        let is_focused = focused.contains(&Some(Target::Flight(flight.record)));
+        if narration.followed.iter().any(|hop| hop.record == flight.record) || !is_focused && is_too_fast(scene, flight)
+        {
+            continue;
+        }
         let ends = (scene.layout.anchor(flight.from), scene.layout.anchor(flight.to));
         if traffic.is_some() && list.flow_links.binary_search(&ends).is_ok() {
             // Within a flow, only a hovered or selected message gets its own dot.
-            if flight.held || !focused.contains(&Some(Target::Flight(flight.record))) {
+            if flight.held || !is_focused {
                 continue;
             }
         }
@@ -86,7 +141,7 @@ pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut Di
         }
         let role = flight.message.form();
         let link = scene.line_key(flight.from, flight.to);
-        let lights_link = role != MessageRole::Beat && !list.cut_links.contains_key(&link);
+        let lights_link = !narration.is_told && role != MessageRole::Beat && !list.cut_links.contains_key(&link);
         if world.in_flight() <= MAX_HIGHLIGHTED && lights_link && !highlighted.contains(&link) {
             highlighted.push(link);
             let pen = Pen::new(ColorRole::Family(flight.message.family()), 1.5).alpha(110);
@@ -103,22 +158,24 @@ pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut Di
             MessageRole::Refuse => Mark::Minus,
             MessageRole::Request | MessageRole::Reply | MessageRole::Beat => Mark::None,
         };
-        let shows_mark = !is_dense && (view.paused || view.camera.zoom >= MIN_MARK_ZOOM);
-        let hides_tail = is_dense || flight.held || is_static || role == MessageRole::Beat;
+        let shows_mark = !is_dense && !narration.is_told && (view.paused || view.camera.zoom >= MIN_MARK_ZOOM);
+        let is_quiet = is_dense || narration.is_told;
+        let hides_tail = is_quiet || flight.held || is_static || role == MessageRole::Beat;
         list.dots.push(Dot {
             x: at.x,
             y: at.y,
             dx,
             dy,
-            radius: if is_dense { radius * 0.55 } else { radius }.max(MIN_RADIUS),
+            radius: if is_quiet { radius * BACKGROUND_SIZE } else { radius }.max(MIN_RADIUS),
             tail: if hides_tail { 0.0 } else { (t * length).min(MAX_TAIL_LENGTH * size) },
-            ink: ColorRole::Family(flight.message.family()),
-            hollow: flight.held || matches!(role, MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse),
-            arrow: is_static && !is_dense && !flight.held,
+            ink: colors(scene, [flight.from, flight.to], &flight.message).0,
+            hollow: flight.held || is_reply(&flight.message),
+            arrow: is_static && !is_quiet && !flight.held,
             mark: if shows_mark { mark } else { Mark::None },
             record: flight.record,
         });
     }
+    draw_followed(scene, list);
 }
 
 /// Draws thousands of messages among nodes that are only points.
@@ -130,7 +187,6 @@ fn draw_dense(scene: &Scene, list: &mut DisplayList) {
 fn minimal_dot(scene: &Scene, flight: &InFlightMessage<Message>) -> Option<Dot> {
     let (a, b) = (scene.sprite(flight.from)?, scene.sprite(flight.to)?);
     let at = a.at.mix(b.at, progress(scene.world.now(), flight.sent, flight.due));
-    let role = flight.message.form();
     let dot = Dot {
         x: at.x,
         y: at.y,
@@ -139,7 +195,7 @@ fn minimal_dot(scene: &Scene, flight: &InFlightMessage<Message>) -> Option<Dot> 
         radius: MIN_RADIUS,
         tail: 0.0,
         ink: ColorRole::Family(flight.message.family()),
-        hollow: flight.held || matches!(role, MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse),
+        hollow: flight.held || is_reply(&flight.message),
         arrow: false,
         mark: Mark::None,
         record: flight.record,
@@ -157,9 +213,9 @@ pub(super) fn draw_retransmissions(scene: &Scene, list: &mut DisplayList) {
 
 /// Draws a fading cross where each message was lost.
 pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
-    let (mut labeled, mut marked): (Vec<NodeId>, Vec<NodeId>) = Default::default();
+    let mut marked: Vec<NodeId> = Vec::new();
+    let mut labels: SortedMap<(NodeId, NodeId), (Point, DropReason)> = SortedMap::new();
     let mut crosses: Vec<Point> = Vec::new();
-    // Only the latest loss per receiver is labeled, because the labels would overlap.
     for loss in scene.view.recent.iter().rev().filter(|loss| loss.age < 1.0) {
         let Some(path) = scene.path(loss.from, loss.to) else { continue };
         let (on_path, dx, dy) = path.at(loss.progress.clamp(0.0, 1.0));
@@ -193,47 +249,41 @@ pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut Dis
         let is_down =
             loss.why == DropReason::Down && scene.world.node(loss.to).is_some_and(|node| node.status != Status::Up);
         let is_partitioned = loss.why == DropReason::Cut && !list.boundary.is_empty();
-        if scene.is_detailed
-            && !is_down
-            && !is_partitioned
-            && receiver_drop_label(loss).is_none()
-            && labeled.len() < MAX_LOSS_LABELS
-            && !labeled.contains(&loss.to)
-        {
-            labeled.push(loss.to);
-            let reason = Vocabulary::Metric.standard(loss.why.label());
-            placer.place_near(&mut list.live, 8.0, &Text { alpha, ..Text::label(at, &*reason, ColorRole::WarnText) });
+        if scene.is_detailed && !is_down && !is_partitioned && receiver_drop_label(loss).is_none() {
+            labels.insert(scene.line_key(loss.from, loss.to), (on_path, loss.why));
         }
+    }
+    // A link has one label, which stays as long as any of its losses. With many links, none could be read.
+    for (at, reason) in labels.values().filter(|_| labels.len() <= MAX_LOSS_LABELS) {
+        let reason = Vocabulary::Metric.standard(reason.label());
+        placer.place_near(&mut list.live, 10.0, &Text::label(*at, &*reason, ColorRole::WarnText));
     }
 }
 
-/// Labels messages when paused or when there are few.
+/// Labels the messages of a paused run, unless a story has chosen which to label.
 pub(super) fn label_messages(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
-    if !scene.is_detailed || list.dots.len() > MAX_HIGHLIGHTED {
+    if !scene.view.paused || scene.narration.is_told || !scene.is_detailed || list.dots.len() > MAX_HIGHLIGHTED {
         return;
     }
     let flights = list.dots.iter().filter_map(|dot| Some((dot, scene.world.flight(dot.record)?)));
     let (heartbeats, others): (Vec<_>, Vec<_>) =
         flights.partition(|(_, flight)| flight.message.form() == MessageRole::Beat);
-    if !scene.view.paused && others.len() > SPARSE_THRESHOLD {
-        return;
-    }
     for dot in &list.dots {
         let at = Point::new(dot.x, dot.y);
         placer.reserve(at.offset(-1.0, -1.0, dot.radius), at.offset(1.0, 1.0, dot.radius));
     }
     // Of a broadcast, one copy is labeled.
     let mut labeled = Vec::new();
-    for (dot, flight) in others.iter().chain(heartbeats.iter().filter(|_| scene.view.paused && others.is_empty())) {
+    for (dot, flight) in others.iter().chain(heartbeats.iter().filter(|_| others.is_empty())) {
         let name = crate::sim::Payload::name(&flight.message);
         if labeled.len() >= MAX_LABELS || labeled.contains(&(flight.from, name)) {
             continue;
         }
-        let text = scene.world.expand_names(&message_label(scene.world, [flight.from, flight.to], &flight.message));
-        let label = Text::label(Point::new(dot.x, dot.y), text, ColorRole::FamilyText(flight.message.family()));
+        let text = label_of(scene, flight);
+        let label =
+            Text::label(Point::new(dot.x, dot.y), text, colors(scene, [flight.from, flight.to], &flight.message).1);
         if placer.place_near(&mut list.live, dot.radius + 4.0, &label) {
             labeled.push((flight.from, name));
-            list.message_labels.push((dot.record, list.live.texts.len() - 1));
         }
     }
 }

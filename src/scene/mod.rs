@@ -13,7 +13,7 @@
 //!
 //! The modules form layers without cycles. `geometry`, `layer` and `display_list` define the output, `layout` and
 //! `view` the input, and `context` what one frame derives from the input. `ground`, `flows`, `messages` and `live`
-//! draw it.
+//! draw it. `narration` is what playback adds, which `tags`, `evidence` and `footer` draw.
 
 mod architecture;
 mod boundary;
@@ -21,8 +21,10 @@ mod collapsed;
 mod compose;
 mod context;
 mod display_list;
+mod evidence;
 mod fit;
 mod flows;
+mod footer;
 mod geometry;
 pub mod gif;
 mod glyph;
@@ -34,11 +36,13 @@ mod layer;
 mod layout;
 mod live;
 mod messages;
+mod narration;
 mod overview;
 mod placer;
 mod stack;
 mod status;
 pub mod svg;
+mod tags;
 mod text;
 mod theme;
 mod tooltip;
@@ -49,14 +53,18 @@ mod tests;
 
 #[cfg(target_arch = "wasm32")]
 pub(crate) use crate::model::Icon;
+pub(crate) use display_list::CardFrame;
 pub use display_list::{DisplayList, Dot, Hit, HitArea, Mark, Target};
 pub(crate) use fit::node_radius;
+pub(crate) use footer::footer_height;
 pub use geometry::{Point, bezier, clamp};
 pub(crate) use glyph::draw_star;
 pub use glyph::{draw as draw_glyph, glyph_for_kind};
 pub use layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};
 pub use layout::{Aspect, Heading, Layout, LayoutKind, MapArea, Plan, PlanGroup};
-pub(crate) use layout::{Focus, Stacking, region_of};
+pub(crate) use layout::{CardGroups, Focus, Stacking, region_of};
+pub(crate) use messages::{is_reply, progress};
+pub(crate) use narration::{Followed, Footer, MIN_DOT_SECONDS, Narration, Pin, Stream, reading_seconds};
 pub(crate) use placer::TextPlacer;
 pub(crate) use text::{abbreviate, bold_factor, node_label};
 pub use text::{shorten, text_width};
@@ -71,12 +79,23 @@ pub use crate::compat::scene::*;
 
 /// Draws the world into `list`. `layout` must be up to date; see [`Layout::update`].
 pub fn build(world: &World, view: &View, layout: &Layout, list: &mut DisplayList) {
+    build_narrated(world, view, layout, &Narration::default(), list);
+}
+
+/// Like [`build`], with what playback adds to the frame.
+pub(crate) fn build_narrated(
+    world: &World,
+    view: &View,
+    layout: &Layout,
+    narration: &Narration,
+    list: &mut DisplayList,
+) {
     context::place_sprites(world, view, layout, &mut list.sprites);
     let sprites = std::mem::take(&mut list.sprites);
-    let scene = context::Scene::new(world, view, layout, &sprites);
+    let scene = context::Scene::new(world, view, layout, narration, &sprites);
     ground::build(&scene, list);
     list.live.clear();
-    list.message_labels.clear();
+    list.cards.clear();
     list.over.clear();
     // Flows go first so that the rest of the live layer, and the messages, are painted over them.
     let traffic = flows::measure_traffic(&scene);
@@ -84,10 +103,27 @@ pub fn build(world: &World, view: &View, layout: &Layout, list: &mut DisplayList
     messages::draw(&scene, traffic.as_ref(), list);
     live::build(&scene, traffic.as_ref(), list);
     architecture::draw_handles(&scene, list);
+    list.captions = footer::draw(&scene, &mut list.over);
     list.sprites = sprites;
+}
+
+/// Returns whether a box in pixels is on the canvas, and covers no node and no link.
+#[cfg(any(target_arch = "wasm32", test))]
+pub(crate) fn is_clear(world: &World, view: &View, layout: &Layout, min: Point, max: Point) -> bool {
+    let (mut sprites, narration) = (Vec::new(), Narration::default());
+    context::place_sprites(world, view, layout, &mut sprites);
+    let scene = context::Scene::new(world, view, layout, &narration, &sprites);
+    let bounds = geometry::BoundingBox { min, max };
+    let links = world.nodes().flat_map(|(id, node)| node.links.iter().map(move |link| (id, link.to)));
+    let mut segments = links.filter_map(|(from, to)| scene.path(from, to)).flat_map(|path| path.segments());
+    min.y >= 0.0
+        && max.y <= view.height
+        && scene.shapes().all(|(_, _, sprite)| !scene.body(sprite).overlaps(&bounds))
+        && !segments.any(|(from, to)| bounds.intersects_segment(from, to))
 }
 
 /// Returns the region whose lane contains a point in pixels.
 pub(crate) fn region_at(world: &World, view: &View, layout: &Layout, at: Point) -> Option<std::rc::Rc<str>> {
-    ground::areas::name_at(&context::Scene::new(world, view, layout, &[]), at).filter(|_| layout.has_lanes())
+    ground::areas::name_at(&context::Scene::new(world, view, layout, &Narration::default(), &[]), at)
+        .filter(|_| layout.has_lanes())
 }

@@ -6,8 +6,9 @@ use crate::model::state::Badge;
 use crate::sim::{CompactSort, Micros, NodeId, Status};
 
 use super::context::Scene;
-use super::display_list::DisplayList;
+use super::display_list::{CardFrame, DisplayList};
 use super::geometry::BoundingBox;
+use super::glyph::Sprite;
 use super::ground::{MIN_SLOWDOWN, is_idle_client};
 use super::layer::{Layer, Text};
 use super::placer::TextPlacer;
@@ -36,6 +37,18 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
             placer.place_near(&mut list.live, scene.radius(sprite) + 2.0, &label);
         }
     }
+}
+
+/// Returns the frame of a node that is drawn as a card. Its status is only a fault or a queue.
+pub(super) fn card_frame(scene: &Scene, id: NodeId, node: &Node, sprite: &Sprite) -> Option<CardFrame> {
+    let half_size = sprite.card?;
+    let is_down = node.status != Status::Up;
+    let has_status = is_down || node.queue_len() > 0 || node.slow >= MIN_SLOWDOWN || fault_label(scene, node).is_some();
+    let status = has_status.then(|| match describe(scene, id) {
+        (_, short, color) if !is_down && !short.is_empty() => (short, color),
+        (long, _, color) => (long, color),
+    });
+    Some(CardFrame { node: id, at: sprite.at, half_size, title: scene.layout.label(scene.world, id), status, is_down })
 }
 
 /// Places a line if it has room, moved slightly if it would leave the canvas, and hides the links behind it.

@@ -40,7 +40,7 @@ pub struct LostMessage {
     pub to: NodeId,
     /// How far the message had traveled, from 0 to 1.
     pub progress: f32,
-    /// The progress of the fade-out, from 0 (just lost) to 1 (gone, after about 600 ms of playback).
+    /// The progress of the fade-out, from 0 (just lost) to 1 (gone, after about 1.2 s of playback).
     pub age: f32,
     /// The message's color family.
     pub family: Family,

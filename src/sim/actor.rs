@@ -520,7 +520,8 @@ pub(super) trait Actor<P: Payload> {
     fn on_message<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: P);
     /// Fires the timer and returns its name, or `None` if it is no longer set.
     fn on_timer<'a>(&'a mut self, env: EnvRef<'a, P>, slot: u32, generation: u32) -> Option<&'static str>;
-    fn timer_is_set(&self, slot: u32, generation: u32) -> bool;
+    /// Returns when a timer was set, or `None` if it is no longer set.
+    fn timer_set_at(&self, slot: u32, generation: u32) -> Option<Time>;
     /// Completes a write. Returns whether it was still pending.
     fn on_written<'a>(&'a mut self, env: EnvRef<'a, P>, slot: u32, generation: u32) -> bool;
     /// Fails a write. Returns whether it was still pending.
@@ -647,16 +648,15 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
         self.handle(env, |state, cx| state.on_message(cx, from, message));
     }
     fn on_timer<'a>(&'a mut self, env: EnvRef<'a, C::Message>, slot: u32, generation: u32) -> Option<&'static str> {
-        if !self.timer_is_set(slot, generation) {
-            return None;
-        }
+        self.timer_set_at(slot, generation)?;
         let timer = self.pending.timers.entries[slot as usize].take()?.timer;
         let name = C::timer_name(&timer);
         self.handle(env, |state, cx| state.on_timer(cx, timer));
         Some(name)
     }
-    fn timer_is_set(&self, slot: u32, generation: u32) -> bool {
-        matches!(self.pending.timers.entries.get(slot as usize), Some(Some(armed)) if armed.generation == generation)
+    fn timer_set_at(&self, slot: u32, generation: u32) -> Option<Time> {
+        let armed = self.pending.timers.entries.get(slot as usize)?.as_ref()?;
+        (armed.generation == generation).then_some(armed.set_at)
     }
     fn on_written<'a>(&'a mut self, env: EnvRef<'a, C::Message>, slot: u32, generation: u32) -> bool {
         let Some(completed) = self.pending.take_write(slot, generation) else { return false };

@@ -46,7 +46,7 @@ pub struct InFlightMessage<P> {
 
 impl<P> InFlightMessage<P> {
     /// Returns when the message arrives or is lost. A message dropped by a full link queue is lost when sent.
-    pub(super) fn end_time(&self) -> Time {
+    pub(crate) fn end_time(&self) -> Time {
         match self.lost {
             None => self.due,
             Some(DropReason::Congested) => self.sent,
@@ -121,6 +121,8 @@ pub struct World<P: Payload> {
     saved_occupancy: Option<Occupancy>,
     /// The increments of each counter since [`World::take_tallies`] was last called. Not part of the digest.
     tallies: SortedMap<&'static str, u64>,
+    /// When the timer that fired last had been set. Not part of the digest.
+    last_timer_set: Time,
 }
 
 // Queries.
@@ -128,6 +130,10 @@ impl<P: Payload> World<P> {
     /// Returns the current simulated time.
     pub fn now(&self) -> Time {
         self.now
+    }
+    /// Returns when the timer that fired last had been set, which its record does not say.
+    pub(crate) fn last_timer_set(&self) -> Time {
+        self.last_timer_set
     }
     pub fn seed(&self) -> u64 {
         self.seed
@@ -283,6 +289,7 @@ impl<P: Payload> World<P> {
             effects: VecDeque::new(),
             saved_occupancy: None,
             tallies: SortedMap::new(),
+            last_timer_set: Time::ZERO,
         }
     }
 
@@ -354,12 +361,11 @@ impl<P: Payload> World<P> {
 
     fn on_timer<R: Recorder<P>>(&mut self, id: NodeId, slot: u32, generation: u32, recorder: &mut R) {
         let Some(node) = self.node_mut(id) else { return };
-        if !node.actor.timer_is_set(slot, generation) {
-            return;
-        }
+        let Some(set_at) = node.actor.timer_set_at(slot, generation) else { return };
         if node.status == Status::Paused {
             return node.overdue.push(OverdueEvent::Timer { slot, generation });
         }
+        self.last_timer_set = set_at;
         let mut name = "";
         // Allocate the record ID first, so that the handler's effects can name it as their cause.
         let cause = self.next_record_id(RecordId(0), id, u64::from(slot));

@@ -137,6 +137,15 @@ impl ScriptRunner {
         ScriptRunner { is_solution: true, ..ScriptRunner::default() }
     }
 
+    pub fn is_solution(&self) -> bool {
+        self.is_solution
+    }
+
+    /// Returns a runner for a copy of the timeline, on which the due time is found anew.
+    pub fn for_copy(&self) -> ScriptRunner {
+        ScriptRunner { due: None, ..*self }
+    }
+
     /// Returns whether the button has been pressed, but the first action is still to come.
     pub fn is_starting(&self, timeline: &Timeline) -> bool {
         self.pending(timeline).is_some() && timeline.reader_actions().is_empty()

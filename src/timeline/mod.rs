@@ -5,6 +5,7 @@
 
 mod branches;
 mod breakpoints;
+mod copy;
 mod fault_search;
 mod highlights;
 mod lesson;

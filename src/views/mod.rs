@@ -17,7 +17,7 @@ pub use causality::causal_chain;
 pub use charts::{Chart, ChartInput, Histogram, Line, MAX_POINTS, Plot, build as charts, to_display_unit};
 pub(crate) use space_time::{Annotations, build_annotated as annotated_space_time};
 pub use space_time::{MAX_RECORDS, SpaceTimeInput, SpaceTimeOptions, build as space_time};
-pub(crate) use state::{Rect, draw as state};
+pub(crate) use state::{PlotFrame, Rect, card_height, draw as state, draw_card};
 pub use waterfall::{
     MAX_TRACED_RECORDS, ROW_HEIGHT, TraceGeometry, TraceInput, TraceOptions, build as waterfall, format_duration,
 };

@@ -1,5 +1,6 @@
 //! Draws the state view: lays out panels in one or two columns and hands each to its widget.
 
+mod cards;
 mod header;
 mod painter;
 mod ring;
@@ -11,9 +12,11 @@ use crate::model::state::{LATENCY_PANEL, Panel, Widget};
 use crate::scene::{Anchor, ColorRole, Hit, Layer, Pen, Point};
 use crate::sim::NodeId;
 
+pub(crate) use cards::{card_height, draw_card};
 use header::Header;
 pub(crate) use painter::Rect;
 use painter::{Font, PanelPainter};
+pub(crate) use temporal::PlotFrame;
 
 const MARGIN: f32 = 12.0;
 /// The vertical gap between two panels.
@@ -36,13 +39,19 @@ struct Heights {
 }
 
 /// Draws as many panels as fit into `area`, most important first. The latency panel, or the second of only two, gets
-/// its place right after the first. The row or marker of `selected` is highlighted.
-pub(crate) fn draw(panels: &[Panel], area: Rect, selected: Option<NodeId>, layer: &mut Layer, hits: &mut Vec<Hit>) {
+/// its place right after the first. The row or marker of `selected` is highlighted. Returns where the latency is plotted.
+pub(crate) fn draw(
+    panels: &[Panel],
+    area: Rect,
+    selected: Option<NodeId>,
+    layer: &mut Layer,
+    hits: &mut Vec<Hit>,
+) -> Option<PlotFrame> {
     let inner = area.inset(MARGIN, MARGIN * 0.75);
     if panels.is_empty() {
         let text = "These nodes have no state view.";
         PanelPainter::new(layer, hits, area, None).text(inner.center(), Anchor::Middle, Font::NOTE, inner.width, text);
-        return;
+        return None;
     }
     let stacks_two = inner.height >= 2.0 * LOWEST_PANEL + GAP;
     let two_column_width = if stacks_two { TWO_COLUMN_WIDTH.max(area.height * 1.4) } else { LOW_TWO_COLUMN_WIDTH };
@@ -67,6 +76,7 @@ pub(crate) fn draw(panels: &[Panel], area: Rect, selected: Option<NodeId>, layer
             column.insert(column.partition_point(|(other, _)| *other < index), (index, heights));
         }
     }
+    let mut latency_frame = None;
     for (index, column) in columns.iter().enumerate() {
         let (x, mut y) = (inner.x + index as f32 * (width + 2.0 * MARGIN), inner.y);
         let available = inner.height - GAP * (column.len() as f32 - 1.0);
@@ -78,10 +88,12 @@ pub(crate) fn draw(panels: &[Panel], area: Rect, selected: Option<NodeId>, layer
                 layer.line(Point::new(x, above), Point::new(x + width, above), Pen::new(ColorRole::Faint, 1.0));
             }
             let area = Rect { x, y, width, height };
-            draw_panel(&mut PanelPainter::new(layer, hits, area.inset(-4.0, -2.0), selected), panel, area);
+            let frame = draw_panel(&mut PanelPainter::new(layer, hits, area.inset(-4.0, -2.0), selected), panel, area);
+            latency_frame = frame.filter(|_| panel.id == LATENCY_PANEL).or(latency_frame);
             y += height + GAP;
         }
     }
+    latency_frame
 }
 
 /// Gives each panel the lowest height, then as much as there is room for of its minimum, preferred and maximum height.
@@ -114,9 +126,9 @@ fn measure_widget(widget: &Widget, width: f32) -> Heights {
         Widget::Grid(grid) => rows(grid.rows.len(), rows::header_height(grid), 44.0),
         Widget::Bars(bars) => rows(bars.len(), 0.0, 36.0),
         Widget::Lanes(lanes) => rows(lanes.lanes.len(), temporal::AXIS_HEIGHT, 110.0),
-        Widget::Plot(_) => (72.0, 110.0, 230.0),
+        Widget::Plot(_) => (72.0, 110.0, (width * 0.62).max(230.0)),
         Widget::Histogram(_) => (60.0, 84.0, 200.0),
-        Widget::Ring(_) => (130.0, (width * 0.55).max(130.0), (width * 0.7).max(130.0)),
+        Widget::Ring(_) => (130.0, (width * 0.55).max(130.0), (width * 0.8).max(130.0)),
         Widget::Screens(_) => (120.0, 210.0, 380.0),
         Widget::Diagram(diagram) => {
             let min = (width / diagram.aspect.1).clamp(110.0, 170.0);
@@ -127,7 +139,8 @@ fn measure_widget(widget: &Widget, width: f32) -> Heights {
     Heights { min, preferred, max }
 }
 
-fn draw_panel(painter: &mut PanelPainter, panel: &Panel, area: Rect) {
+/// Returns the frame of a plot.
+fn draw_panel(painter: &mut PanelPainter, panel: &Panel, area: Rect) -> Option<PlotFrame> {
     let header = Header::new(panel, area.width);
     // Half a pixel allows for rounding in the distributed heights.
     let lines_above =
@@ -137,16 +150,17 @@ fn draw_panel(painter: &mut PanelPainter, panel: &Panel, area: Rect) {
     header.draw(painter, area);
     let body = Rect { y: area.y + header.height(), height: area.height - header.height(), ..area };
     if body.height < rows::DENSE_PITCH || body.width < 80.0 {
-        return;
+        return None;
     }
     match &panel.widget {
         Widget::Grid(grid) => rows::draw_grid(painter, grid, body),
         Widget::Bars(bars) => rows::draw_bars(painter, bars, body),
         Widget::Lanes(lanes) => temporal::draw_lanes(painter, lanes, body),
-        Widget::Plot(plot) => temporal::draw_plot(painter, plot, &panel.bands, body),
+        Widget::Plot(plot) => return temporal::draw_plot(painter, plot, panel, body),
         Widget::Histogram(samples) => temporal::draw_histogram(painter, samples, body),
         Widget::Ring(ring) => ring::draw_ring(painter, ring, &panel.legend, body),
         Widget::Diagram(diagram) => spatial::draw_diagram(painter, diagram, body),
         Widget::Screens(screens) => spatial::draw_screens(painter, screens, body),
     }
+    None
 }

@@ -24,6 +24,7 @@ const LAYERS: &[(&str, &[&[&str]])] = &[
     ("timeline", &[MODEL, &["trace", "scenario"]]),
     ("scene", &[MODEL, &["scenario"]]),
     ("views", &[MODEL, &["trace", "scene"]]),
+    ("story", &[MODEL, &["trace", "scenario", "timeline", "scene"]]),
     ("link", &[MODEL, &["scenario", "timeline"]]),
     ("player", &[MODEL, BELOW_PLAYER]),
     ("ui", &[MODEL, BELOW_PLAYER, &["player"]]),
@@ -39,7 +40,7 @@ const LAYERS: &[(&str, &[&[&str]])] = &[
 const BINARIES: &[&str] = &["src/main.rs", "src/embed.rs"];
 
 const MODEL: &[&str] = &["i18n", "sim", "js", "model", "common", "systems", "check"];
-const BELOW_PLAYER: &[&str] = &["trace", "scenario", "editor", "timeline", "scene", "views", "link"];
+const BELOW_PLAYER: &[&str] = &["trace", "scenario", "editor", "timeline", "scene", "views", "story", "link"];
 
 /// The path prefixes outside `src/systems` that may name a system.
 const MAY_NAME_SYSTEMS: &[&str] = &[

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use crate::cli::output::CliError;
 use crate::model::RecordKind;
 use crate::model::names::Vocabulary;
+use crate::model::state::subjects;
 use crate::player::{Action, Player};
 use crate::scenario::Document;
 use crate::sim::{Micros, Payload, Time};
@@ -50,7 +51,8 @@ pub fn list(document: &Rc<Document>, step: Option<usize>) -> Result<Vec<String>,
             (document.metric_unit(name).map_or("", |unit| unit.name()), timeline.run().metrics.total(name));
         format!("{} ({unit}: {})", Vocabulary::Metric.standard(name), count.map_or(0, |total| total.count))
     };
-    let lists: [(&str, Vec<String>); 8] = [
+    let has_kind = |kind: &'static str| document.groups.iter().any(|group| group.kind == kind);
+    let lists: [(&str, Vec<String>); 9] = [
         ("nodes (group: role)", world.nodes().take(MAX_LISTED_NODES).map(node).collect()),
         ("metrics (unit: samples)", document.metric_names().into_iter().map(metric).collect()),
         (
@@ -59,6 +61,7 @@ pub fn list(document: &Rc<Document>, step: Option<usize>) -> Result<Vec<String>,
         ),
         ("messages", messages.iter().map(|(name, count)| format!("{name} ({count})")).collect()),
         ("panels", player.visible_panels().iter().map(|panel| format!("{} ‘{}’", panel.id, panel.title)).collect()),
+        ("subjects", subjects(&has_kind).map(|subject| subject.id.to_owned()).collect()),
         ("charts", document.vitals.iter().map(|chart| format!("‘{}’", chart.title)).collect()),
         (
             "parameters",

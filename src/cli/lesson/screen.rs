@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::player::{Action, ChartModel, Player, ResultModel, StepPhase, TextSpan};
+use crate::player::{Action, ChartModel, Player, ResultModel, StepPhase, StoryAction, TextSpan};
 use crate::player::{guide, guide_tools, parse_markup, scenario_charts};
 use crate::scenario::{Document, LessonStep, SimAction};
 use crate::scene::Target;
@@ -11,13 +11,11 @@ use crate::timeline::TimedAction;
 use crate::views::ViewKind;
 
 use super::Findings;
+use super::film::{FRAME_RATE, Film, MAX_SECONDS};
 
 const CANVAS_SIZE: (f32, f32) = (700.0, 560.0);
-const FRAME_SECONDS: f64 = 0.1;
 /// How long a reader watches an experiment: long enough to see it, and not so long as to lose interest.
-const WATCHING_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=20.0;
-/// A result that takes longer than this never comes.
-const MAX_SECONDS: f64 = 300.0;
+const WATCHING_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=17.0;
 /// A browser simulates about this many steps in the time that entering a step may take.
 const QUICK_SETUP_STEPS: u64 = 100_000;
 
@@ -33,13 +31,13 @@ pub fn enter(document: &Rc<Document>, index: usize) -> Result<Player, String> {
     Ok(player)
 }
 
-pub fn check(document: &Rc<Document>, index: usize, findings: &mut Findings) {
+pub fn check(document: &Rc<Document>, index: usize, size: (f32, f32), findings: &mut Findings) {
     let step = &document.guided_steps()[index];
-    let mut player = match enter(document, index) {
-        Ok(player) => player,
+    let mut film = match enter(document, index) {
+        Ok(player) => Film::new(player, size),
         Err(reason) => return findings.problems.push(reason),
     };
-    let setup_steps = player.timeline().run().steps();
+    let setup_steps = film.player.timeline().run().steps();
     if setup_steps > QUICK_SETUP_STEPS {
         findings.advice.push(format!(
             "the setup takes {setup_steps} simulation steps; more than {QUICK_SETUP_STEPS} is slow to enter"
@@ -49,27 +47,28 @@ pub fn check(document: &Rc<Document>, index: usize, findings: &mut Findings) {
     let texts = |after: bool| {
         step.texts().into_iter().filter(move |(path, _)| is_after(path) == after && !path.starts_with("takeaways"))
     };
-    check_texts(&player, step, texts(false), findings);
+    check_texts(&film.player, step, texts(false), findings);
     if step.result.is_none() {
         return;
     }
-    let lead_in = play_while(&mut player, |player| guide(player).is_some_and(|model| model.is_leading_in));
-    let seconds = demonstrate(&mut player);
-    let Some(result) = guide(&player).and_then(|model| model.result) else {
+    let lead_in = film.lead_in();
+    let seconds = film.demonstrate(&mut |_, _| {});
+    let Some(result) = guide(&film.player).and_then(|model| model.result) else {
         return findings.problems.push(format!("there is no result after {MAX_SECONDS} s of playback"));
     };
     findings.notes.push(format!("result after {seconds:.1} s of playback: {}", plain_text(&result)));
     if !WATCHING_SECONDS.contains(&seconds) && step.live_challenge().is_none()
         || seconds.max(lead_in) > *WATCHING_SECONDS.end()
     {
-        findings.advice.push(format!(
-            "the reader waits {:.1} s; adjust the speed so that it takes 1 to 20 s",
-            seconds.max(lead_in)
-        ));
+        findings
+            .advice
+            .push(format!("the reader waits {:.1} s; it should take from 1 s to about 15 s", seconds.max(lead_in)));
     }
     if result.paragraphs.iter().flat_map(|text| result.fill(text)).any(|(text, is_value)| is_value && text == "–") {
         findings.problems.push("the result quotes a value that has no samples, or a time that never came".to_owned());
     }
+    super::picture::check(&mut film, step, &result, findings);
+    let player = film.player;
     let has_samples = |chart: &ChartModel| chart.lines.iter().flat_map(|line| &line.points).any(|(_, y)| y.is_some());
     for chart in scenario_charts(&player).iter().filter(|chart| !has_samples(chart)) {
         findings.problems.push(format!("‘{}’ has no samples", chart.title));
@@ -83,26 +82,11 @@ pub fn check(document: &Rc<Document>, index: usize, findings: &mut Findings) {
 /// Returns what a step says to a reader who does what it asks at once, if it has an experiment.
 pub fn reference_result(document: &Rc<Document>, index: usize) -> Option<ResultModel> {
     let mut player = enter(document, index).ok().filter(|_| document.guided_steps()[index].result.is_some())?;
-    demonstrate(&mut player);
-    guide(&player)?.result
-}
-
-/// Does what the open step asks, and returns the seconds of playback until its result.
-fn demonstrate(player: &mut Player) -> f64 {
     player.dispatch(Action::ShowTask(0));
-    let seconds = play_while(player, |player| matches!(player.step_phase(), StepPhase::Running | StepPhase::Asking));
-    play_while(player, |player| player.step_phase() == StepPhase::Checking);
-    seconds
-}
-
-/// Plays frames while a condition holds, and returns how many seconds that took.
-fn play_while(player: &mut Player, condition: impl Fn(&Player) -> bool) -> f64 {
-    let mut seconds = 0.0;
-    while condition(player) && seconds < MAX_SECONDS {
-        player.frame(FRAME_SECONDS);
-        seconds += FRAME_SECONDS;
-    }
-    seconds
+    player.dispatch(Action::Story(StoryAction::SkipToResult));
+    // Each frame simulates as much as it may.
+    let _ = (0..MAX_SECONDS * FRAME_RATE).any(|_| !player.frame(1.0) || player.step_phase() == StepPhase::Finished);
+    guide(&player)?.result
 }
 
 fn plain_text(result: &ResultModel) -> String {
@@ -127,7 +111,7 @@ fn check_texts<'a>(
 ) {
     let (document, world) = (player.timeline().document(), &player.timeline().run().world);
     let screen = step.screen.clone().unwrap_or_default();
-    let panels = player.state_view();
+    let panels = player.visible_panels();
     let mut problems = Vec::new();
     for id in screen.panels.iter().filter(|id| panels.iter().all(|panel| panel.id != *id)) {
         let known: Vec<_> = player.visible_panels().iter().map(|panel| panel.id).collect();
@@ -137,8 +121,7 @@ fn check_texts<'a>(
             known.join(", ")
         ));
     }
-    let mut titles: Vec<String> = panels.into_iter().map(|panel| panel.title).collect();
-    titles.extend(scenario_charts(player).into_iter().map(|chart| chart.title));
+    let mut titles: Vec<String> = player.panel_titles();
     titles.extend(
         ViewKind::ALL
             .iter()

@@ -81,7 +81,7 @@ impl Scope<'_> {
         Widget::Plot(Plot { from, to, unit, series, faults })
     }
 
-    pub(super) fn bands(&self, from: Time) -> Vec<Band> {
+    pub fn bands(&self, from: Time) -> Vec<Band> {
         self.history.faults.bands(from, self.world, |id| self.shows(id))
     }
 }

@@ -32,7 +32,7 @@ pub(crate) struct Card {
     pub headline: String,
     /// A few words on the node's state, such as `locked, in doubt`. It may be empty.
     pub note: String,
-    /// The color of the note. `Bad` also colors the outline.
+    /// The color of the note.
     pub hue: Hue,
     /// A card without room for all lines drops the first bubbles, and otherwise the last lines.
     pub lines: Vec<CardLine>,
@@ -111,6 +111,7 @@ fn grid_lines(row: &Row, titles: &[&str]) -> Vec<CardLine> {
         let omitted = (row.omitted > 0).then(|| Chip::light(format!("+{}", row.omitted), Hue::Plain));
         return vec![CardLine::Chips(String::new(), row.cells.iter().flatten().cloned().chain(omitted).collect())];
     }
-    let line = |(title, cell): (&&str, &Option<Chip>)| CardLine::Chips((*title).to_owned(), cell.iter().cloned().collect());
+    let line =
+        |(title, cell): (&&str, &Option<Chip>)| CardLine::Chips((*title).to_owned(), cell.iter().cloned().collect());
     titles.iter().zip(&row.cells).map(line).collect()
 }

@@ -62,6 +62,28 @@ impl Panel {
     }
 }
 
+#[cfg(target_arch = "wasm32")]
+impl super::Card {
+    /// Describes the card as a list of phrases, which are translated separately.
+    pub(crate) fn describe(&self) -> Vec<String> {
+        use super::CardLine;
+        let phrases = |line: &CardLine| match line {
+            CardLine::Chips(label, chips) => {
+                [label.clone()].into_iter().chain(chips.iter().map(|chip| chip.text.clone())).collect()
+            }
+            CardLine::Item(chip, detail) => vec![chip.text.clone(), detail.clone()],
+            CardLine::Gauge(bar) => vec![bar.label.text.clone(), bar.text.clone()],
+            CardLine::Bubble(bubble) => vec![bubble.chip.text.clone(), bubble.status.clone()],
+        };
+        let lines = last_items(self.lines.iter().collect()).flat_map(phrases);
+        [self.headline.clone(), self.note.clone()]
+            .into_iter()
+            .chain(lines)
+            .filter(|phrase| !phrase.is_empty())
+            .collect()
+    }
+}
+
 impl Widget {
     /// Returns a percentile of sorted durations, by the nearest rank.
     pub(crate) fn percentile(sorted: &[u64], percent: usize) -> Option<Micros> {

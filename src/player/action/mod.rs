@@ -2,10 +2,12 @@
 
 mod breakpoints;
 mod code;
+mod story;
 mod views;
 
 pub use breakpoints::{BreakpointAction, BreakpointDraft, BreakpointKind};
 pub use code::CodeAction;
+pub use story::StoryAction;
 pub use views::{ChartAction, ChartRange, ChartSeries, StateMode, TraceAction, ViewAction};
 
 use std::rc::Rc;
@@ -139,6 +141,8 @@ pub enum Action {
     Fault(FaultAction),
     /// Runs or checks the scenario's code.
     Code(CodeAction),
+    /// Follows a request, or changes how playback tells its story.
+    Story(StoryAction),
 }
 
 /// An edit of a design's faults. A fault is identified by the index of the timeline action that starts it.

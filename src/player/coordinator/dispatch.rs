@@ -24,7 +24,7 @@ impl Player {
 
     fn route(&mut self, action: Action, on_edit: fn(&mut Player, &EditCommand), on_code: fn(&mut Player, CodeAction)) {
         self.dirty = true;
-        if self.interrupt_search(&action) || self.interrupt_seek(&action) {
+        if self.interrupt_search(&action) || self.interrupt_seek(&action) || self.control_replay(&action) {
             return;
         }
         if matches!(action, Action::Pause | Action::Toggle) {
@@ -128,6 +128,7 @@ impl Player {
             Action::Look(action) => self.dispatch_view(action),
 
             Action::Guide(action) => self.dispatch_guide(action),
+            Action::Story(action) => self.dispatch_story(action),
             Action::Step(step) if !self.timeline.document().guided_steps().is_empty() => {
                 self.enter_step(step, None, &[]);
             }

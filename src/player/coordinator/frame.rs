@@ -45,18 +45,23 @@ impl Player {
             }
             return true;
         }
+        let elapsed = seconds;
+        let seconds = seconds.clamp(0.0, MAX_FRAME_SECONDS);
+        if self.plan_stories() || self.narrator.advance_review(seconds, self.view().reduced_motion) {
+            return true;
+        }
         if !self.playing() {
             return false;
         }
-        self.notices.age(seconds);
-        let seconds = seconds.clamp(0.0, MAX_FRAME_SECONDS);
+        self.notices.age(elapsed);
         if self.playback.is_backward() {
             self.play_backward(seconds);
             return true;
         }
         if self.timeline.run().world.halted().is_none() {
             let now = self.timeline.now();
-            let until = self.lesson.limit_frame(now, Time(now.0.saturating_add(self.playback.tick(seconds).0)));
+            let until = self.frame_end(seconds);
+            let until = self.lesson.limit_frame(now, until);
             let (until, had_outcome) = (self.guide.limit_frame(&self.timeline, until), self.has_outcome());
             if let Some(playing) = self.seeker.finish_lead_in(until, &self.timeline) {
                 self.playback.reset_clock();
@@ -72,6 +77,7 @@ impl Player {
                 self.replay_to(Cursor { at: self.timeline.now(), steps: None });
             }
             self.pause_at_breakpoint();
+            self.pause_after_request(now);
             self.follow_experiment(had_outcome);
             self.sync();
             self.advance_lesson(seconds);
@@ -102,6 +108,7 @@ impl Player {
         self.advance_baseline();
         self.sync_guide();
         self.sync_workspace();
+        self.sync_story();
         let world = &self.timeline.run().world;
         let seeking = self.seeker.is_seeking();
         self.views.follow_cursor();
@@ -123,7 +130,11 @@ impl Player {
         if run.steps() == 0 || run.world.halted().is_some() {
             return false;
         }
-        if !self.lesson.is_driving() && self.guided_step().is_none() && self.timeline.now() >= self.time_bar_end() {
+        if !self.lesson.is_driving()
+            && self.guided_step().is_none()
+            && !self.is_following()
+            && self.timeline.now() >= self.time_bar_end()
+        {
             self.playback.set_playing(false);
             self.notices.info(NO_MORE_EVENTS);
             return false;

@@ -1,7 +1,7 @@
 //! Leads through a guided lesson: enters steps, performs their scripts, and pauses at their results.
 
 use crate::link::{GUIDED_VIEW, LESSON_VIEW, ViewState};
-use crate::player::action::GuideAction;
+use crate::player::action::{GuideAction, StoryAction};
 use crate::player::parts::{Attempt, AutoplayMove, Guide};
 use crate::scenario::lesson::MAX_THINKING_SECONDS;
 use crate::scenario::{Experiment, LessonStep, Screen};
@@ -62,13 +62,9 @@ impl Player {
         is_untouched.then(|| (Moment::start_of(self.timeline.document()), ViewState { step, ..ViewState::default() }))
     }
 
-    /// Returns the title of each state panel that the guided screen names.
+    /// Returns the title of each panel and chart beside the guided canvas.
     pub fn panel_titles(&self) -> Vec<String> {
-        let Some(ids) = self.screen().map(|screen| &screen.panels).filter(|ids| !ids.is_empty()) else {
-            return Vec::new();
-        };
-        let panels = self.visible_panels();
-        ids.iter().filter_map(|id| Some(panels.iter().find(|panel| panel.id == id)?.title.clone())).collect()
+        self.step_panels().into_iter().map(|panel| panel.title).collect()
     }
 
     pub fn step_phase(&self) -> StepPhase {
@@ -103,6 +99,9 @@ impl Player {
         if has_view(GUIDED_VIEW) || has_view(LESSON_VIEW) {
             self.timeline.observe_step(self.lesson.step());
             self.guide.is_focused = has_view(GUIDED_VIEW);
+            if display.speed.is_none() {
+                self.dispatch_story(StoryAction::AutoSpeed);
+            }
             let start = self.guided_step().map(LessonStep::start).unwrap_or_default();
             let is_watching = self.timeline.actions().iter().any(|timed| timed.at >= start);
             self.guide.attempt = Attempt { is_holding: !display.playing, is_watching, ..Attempt::default() };
@@ -139,7 +138,8 @@ impl Player {
         self.viewport.selection().clear();
         self.viewport.start_over(&document);
         self.playback.reset_clock();
-        self.playback.set_speed(step.speed(&document));
+        self.playback.set_default_speed(step.speed(&document));
+        self.playback.set_automatic();
         self.playback.play_forward(&mut self.timeline);
         let is_holding = step.starts_paused() || self.view().reduced_motion || start.pause_at == Some(step.start());
         self.playback.set_playing(!is_holding);
@@ -171,10 +171,7 @@ impl Player {
                 self.sync();
             }
             (GuideAction::OnlyPanel(index), _) => {
-                let panels = self.visible_panels();
-                let ids = self.screen().into_iter().flat_map(|screen| &screen.panels);
-                let mut present = ids.filter(|id| panels.iter().any(|panel| panel.id == *id));
-                self.guide.only_panel = index.and_then(|index| present.nth(index)).cloned();
+                self.guide.only_panel = index.filter(|index| *index < self.step_panels().len());
             }
             (_, None) => {}
             (GuideAction::Answer(index), Some(step)) => {

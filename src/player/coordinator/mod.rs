@@ -15,6 +15,7 @@ mod frame;
 mod guide;
 mod open;
 mod replace;
+mod story;
 #[cfg(any(target_arch = "wasm32", test))]
 mod takeover;
 mod versions;
@@ -34,6 +35,7 @@ use crate::scenario::{Document, Experiment, LessonStep};
 use crate::scene::svg::SVG_FRAME_RATE;
 use crate::scene::{DisplayList, Point, View};
 use crate::sim::{NodeId, Time};
+use crate::story::Goal;
 use crate::timeline::{Moment, SuspendedTimeline, Timeline};
 use crate::views::{Chart, SpaceTimeOptions, TraceGeometry, TraceOptions, ViewKind};
 
@@ -47,9 +49,10 @@ use super::host::status::{self, EmbedStatus};
 use super::import::FetchedCatalog;
 use super::parts::{
     Announcer, Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, Clock, EditorSession, Guide, LessonProgress,
-    LinkedViews, Notice, Notices, Playback, SearchSession, Seeker, Viewport, Workspace, user_actions,
+    LinkedViews, Narrator, Notice, Notices, Playback, SearchSession, Seeker, Viewport, Workspace, user_actions,
 };
 use super::queries;
+use super::queries::step_panels::StepPanels;
 
 /// A simulation run and the state of the UI around it.
 ///
@@ -67,6 +70,7 @@ pub struct Player {
     views: LinkedViews,
     lesson: LessonProgress,
     guide: Guide,
+    narrator: Narrator,
     workspace: Workspace,
     clock: Option<Clock>,
     notices: Notices,
@@ -245,15 +249,15 @@ impl Player {
         Some(self.viewport.screen_radius(self.timeline.run().world.node(id)?))
     }
 
+    /// Returns what a node holds, and half the size of its card in pixels, if it is drawn as a card.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn card(&self, id: NodeId) -> Option<(Option<&crate::model::state::Card>, Point)> {
+        self.viewport.card(id, self.shown_timeline())
+    }
+
     /// Returns all selected nodes.
     pub fn selected_nodes(&self) -> Vec<NodeId> {
         self.viewport.selected_nodes(&self.timeline.run().world)
-    }
-
-    /// Draws the main canvas.
-    pub fn draw(&mut self, list: &mut DisplayList) {
-        self.viewport.set_designing(self.is_designing());
-        self.viewport.draw(&self.timeline, self.playback.speed(), !self.playback.is_playing(), list);
     }
 
     /// Returns the open linked views, oldest first.
@@ -269,7 +273,8 @@ impl Player {
                 self.views.draw_charts(size, &self.timeline, Some(baseline.timeline()), &self.playback, list);
             }
             (ViewKind::State, _) => {
-                self.views.draw_state(&self.state_view(), size, self.viewport.view(), list);
+                let panels = self.state_view();
+                self.views.draw_state(&panels, size, self.viewport.view(), list);
             }
             _ => self.views.draw(kind, size, &self.timeline, &self.playback, self.viewport.view(), list),
         }
@@ -277,12 +282,27 @@ impl Player {
 
     /// Returns the panels of the state view at the cursor, most important first.
     pub fn state_view(&self) -> Vec<Panel> {
-        let panels = self.visible_panels();
-        let Some(screen) = self.screen() else { return panels };
-        let with_id = |id: &String| panels.iter().filter(|panel| panel.id == id).cloned().collect::<Vec<_>>();
-        // The step's own button is its only control.
-        let shown = screen.panels.iter().filter(|id| self.guide.only_panel.as_ref().is_none_or(|only| only == *id));
-        shown.flat_map(with_id).map(|panel| Panel { control: None, ..panel }).collect()
+        if !self.is_guided() {
+            return self.visible_panels();
+        }
+        let panels = self.step_panels().into_iter().enumerate();
+        panels
+            .filter(|(index, _)| self.guide.only_panel.is_none_or(|only| only == *index))
+            .map(|(_, panel)| panel)
+            .collect()
+    }
+
+    /// Returns the panels and charts of the guided screen.
+    pub(crate) fn step_panels(&self) -> Vec<Panel> {
+        let Some(screen) = self.screen() else { return Vec::new() };
+        let panels = StepPanels {
+            timeline: &self.timeline,
+            shown: self.narrator.review.as_ref().map(|review| &review.timeline),
+            selected: self.view().selected,
+            hidden: &self.templates_of(&screen.hidden),
+            has_cards: self.viewport.has_cards(),
+        };
+        panels.build()
     }
 
     /// Returns every panel about the groups that are on the canvas.
@@ -465,14 +485,16 @@ impl Player {
 
     /// Returns the link contents for the cursor. A run that has not started yields a plain link to the scenario.
     pub fn share(&self) -> (Moment, ViewState) {
-        links::to_cursor(&self.timeline, self.display_state())
+        self.share_request(links::to_cursor(&self.timeline, self.display_state()))
     }
 
     /// Returns the link contents that play the run from an earlier or later time.
     #[cfg(target_arch = "wasm32")]
     pub(crate) fn share_from(&self, at: Time) -> (Moment, ViewState) {
         let (moment, display) = self.share();
-        let display = ViewState { digest: None, playing: true, selection: None, ..display }.without_history();
+        let selection = display.selection.clone().filter(|_| self.is_following());
+        let display = ViewState { digest: None, playing: true, selection, ..display }.without_history();
+        let at = if self.is_following() { moment.cursor.at } else { at };
         (Moment { cursor: crate::timeline::Cursor { at, steps: None }, ..moment }, display)
     }
 
@@ -558,23 +580,28 @@ impl Player {
         let mut composer = self.image_composer(spec.view, spec.size);
         composer.set_default_caption(&self.timeline.document().title);
         let pinned = self.pinned().zip(self.pair_composer(spec.view, spec.size));
-        Ok(Animation::new(spec, &self.timeline, self.playback.speed(), composer, pinned)?.paced_by(self.pacer()))
+        let has_canvas = matches!(spec.view, None | Some(ViewKind::Both)) && spec.from < spec.to;
+        let story = has_canvas.then(|| self.story_for_export(spec.from, spec.to)).flatten();
+        Ok(Animation::new(spec, &self.timeline, (self.playback.speed(), story), composer, pinned)?
+            .paced_by(self.pacer()))
     }
 
     /// Returns the built-in poster of a run that has just been opened. That of a paused lesson step has one frame.
     pub(crate) fn poster_spec(&self, size: (f32, f32)) -> AnimationSpec {
         let from = self.destination();
-        let full_length = from + playback_time(CLIP_SECONDS, self.speed());
+        let is_told = self.playing() && self.can_tell_story() && !self.playback.is_chosen();
+        let opening = is_told.then(|| self.plan_now(Goal::Passage(from))).flatten();
+        let full_length = opening.map_or(from + playback_time(CLIP_SECONDS, self.speed()), |story| story.to);
         let pause = if self.playing() { self.guide.pending_pause(&self.timeline) } else { Some(from) };
         let to = pause.map_or(full_length, |pause| pause.clamp(Time(from.0 + 1), full_length));
-        let has_panels = self.screen().is_some_and(|screen| !screen.panels.is_empty());
+        let has_panels = !self.step_panels().is_empty();
         AnimationSpec { from, to, rate: SVG_FRAME_RATE, view: has_panels.then_some(ViewKind::Both), size }
     }
 
     fn image_composer(&self, view: Option<ViewKind>, size: (f32, f32)) -> ImageComposer {
         let mut composer = ImageComposer::new(view, size, &self.caption, &self.viewport, &self.views);
-        if let Some(screen) = self.screen().filter(|screen| !screen.panels.is_empty()) {
-            composer.show_only(screen.panels.clone(), self.templates_of(&screen.hidden));
+        if let Some(screen) = self.screen().filter(|_| !self.step_panels().is_empty()) {
+            composer.show_step(self.templates_of(&screen.hidden));
         }
         composer
     }

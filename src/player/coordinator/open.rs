@@ -180,6 +180,7 @@ impl Player {
         player.is_modified = !moment.acts.is_empty();
         player.apply_display_state(&link.shown);
         player.restore_guide(&link.shown);
+        player.restore_request(&link.shown, moment.cursor.at);
         player.is_pristine = link::is_initial_state(moment, &ViewState { step: None, ..link.shown.clone() });
         for note in &link.notes {
             player.notices.info(note);
@@ -207,6 +208,7 @@ impl Player {
             views: LinkedViews::default(),
             lesson: LessonProgress::default(),
             guide: Guide::default(),
+            narrator: Default::default(),
             workspace: Workspace::default(),
             clock: None,
             notices: Notices::default(),

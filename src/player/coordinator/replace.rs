@@ -27,11 +27,15 @@ impl Player {
     /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible
     /// groups.
     pub(super) fn load_link(&mut self, mut link: DecodedLink) -> Result<(), String> {
+        let keeps_auto_speed = link.shown.speed.is_none() && self.playback.is_automatic();
         link.shown.speed.get_or_insert(self.speed());
         let player = Player::from_decoded_link(&link, true).map_err(|error| error.told)?;
         let same_scenario = player.timeline.document() == self.timeline.document();
         let visible = self.view().only.clone();
         self.replace_with(player);
+        if keeps_auto_speed {
+            self.playback.set_automatic();
+        }
         if same_scenario {
             self.viewport.show_only(visible);
         }
@@ -149,7 +153,7 @@ impl Player {
         let playing = self.playing();
         let selected = self.selected_endpoints();
         if old_document.speed != document.speed {
-            self.playback.set_speed(document.speed);
+            self.playback.set_default_speed(document.speed);
         }
         self.viewport.reset_layout(document);
         self.lesson.clamp_step(document);
@@ -221,6 +225,7 @@ impl Player {
     pub(super) fn install_timeline(&mut self, mut timeline: Timeline) {
         timeline.inherit_revisions(&self.timeline);
         self.timeline = timeline;
+        self.narrator = Default::default();
         self.workspace.result = RunResult::default();
         self.share_snapshot_budget();
         self.breakpoints.move_to(&mut self.timeline);

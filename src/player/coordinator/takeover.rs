@@ -1,9 +1,10 @@
 //! Continues the live run from the poster that played until the simulator had loaded.
 
 use crate::player::action::StateMode;
-use crate::player::export::animation::{AnimationSpec, playback_time};
+use crate::player::export::animation::AnimationSpec;
 use crate::scene::{DisplayList, Target};
 use crate::sim::Time;
+use crate::story::Pace;
 use crate::views::ViewKind;
 
 use super::Player;
@@ -37,13 +38,15 @@ impl Player {
     pub(crate) fn continue_from_poster(&mut self, poster: &PosterState, end: Option<Time>) -> Option<Target> {
         let spec =
             if poster.is_built_in { self.poster_spec(poster.size) } else { self.shared_poster_spec(poster.size, end) };
+        let story = self.story_for_export(spec.from, spec.to).filter(|_| spec.view != Some(ViewKind::State));
+        let pace = story.as_ref().map_or_else(|| Pace::constant(self.speed()), |story| story.pace.clone());
         // A loop has whole frames.
-        let frames = spec.to.since(spec.from).0 as f64 / 1e6 / self.speed() * f64::from(spec.rate);
+        let frames = pace.seconds_between(spec.from, spec.to) * f64::from(spec.rate);
         let loop_seconds = libm::floor(frames + 1e-6) / f64::from(spec.rate);
         if self.playing() && loop_seconds > 0.0 && poster.seconds > 0.0 {
-            self.seek_unclamped(spec.from + playback_time(poster.seconds % loop_seconds, self.speed()));
+            self.narrator.passage = story;
+            self.seek_unclamped(pace.time_at(pace.seconds_at(spec.from) + poster.seconds % loop_seconds));
         }
-
         // The poster of a comparison has another layout, so a click in it only starts the embed. So it does
         // with code, whose replay can take too long to wait for.
         let (x, y) = poster.click.filter(|_| self.baseline.is_none() && !self.has_code())?;

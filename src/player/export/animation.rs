@@ -1,11 +1,14 @@
 //! Animations: an interval of a run, drawn frame by frame. The frames do not depend on how long drawing takes.
 
 use std::ops::RangeInclusive;
+use std::rc::Rc;
 
 use crate::link::BaselineRun;
 use crate::player::parts::{Pacer, Playback, SEEK_STEPS_PER_FRAME, build_timeline};
+use crate::player::queries::narration::Shot;
 use crate::scene::DisplayList;
 use crate::sim::{Micros, Time, format_time};
+use crate::story::{Pace, Story};
 use crate::timeline::{Cursor, Timeline};
 use crate::trace::describe_record;
 use crate::views::ViewKind;
@@ -34,7 +37,7 @@ pub struct AnimationSpec {
     pub from: Time,
     /// The end of the interval, inclusive.
     pub to: Time,
-    /// Frames per second. Simulated time passes at the player's speed.
+    /// Frames per second. Simulated time follows the interval's story, unless a speed has been chosen.
     pub rate: u32,
     /// A linked view, or `None` for the main canvas.
     pub view: Option<ViewKind>,
@@ -46,8 +49,8 @@ pub struct AnimationSpec {
 pub struct Animation {
     spec: AnimationSpec,
     frame_count: u32,
-    /// Simulated microseconds per frame.
-    frame_interval: f64,
+    pace: Pace,
+    story: Option<Rc<Story>>,
     timeline: Timeline,
     playback: Playback,
     composer: ImageComposer,
@@ -63,16 +66,19 @@ impl Animation {
     pub(in crate::player) fn new(
         spec: AnimationSpec,
         source: &Timeline,
-        speed: f64,
+        (speed, story): (f64, Option<Rc<Story>>),
         composer: ImageComposer,
         pinned: Option<(&Timeline, PairComposer)>,
     ) -> Result<Animation, String> {
         if spec.to <= spec.from {
             return Err(tr!("The animation must end after its start at {} s.", format_time(spec.from)));
         }
-        let interval = speed * 1e6 / f64::from(spec.rate.max(1));
         // The epsilon keeps the last frame when the interval is a whole number of frames.
-        let frames = (spec.to.since(spec.from).0 as f64 / interval + 1e-6) as u64 + 1;
+        let count =
+            |pace: &Pace| (pace.seconds_between(spec.from, spec.to) * f64::from(spec.rate.max(1)) + 1e-6) as u64 + 1;
+        let story = story.filter(|story| count(&story.pace) <= u64::from(MAX_FRAMES));
+        let pace = story.as_ref().map_or_else(|| Pace::constant(speed), |story| story.pace.clone());
+        let frames = count(&pace);
         let Some(frames) = u32::try_from(frames).ok().filter(|frames| *frames <= MAX_FRAMES) else {
             return Err(tr!(
                 "The animation would have {frames} frames, and the limit is {MAX_FRAMES}. Choose a shorter interval or a \
@@ -80,7 +86,8 @@ impl Animation {
             ));
         };
         let replay = |source| build_timeline(BaselineRun::from_timeline(source)).map_err(|problem| problem.to_string());
-        let timeline = replay(source)?;
+        let mut timeline = replay(source)?;
+        source.run().experiment().into_iter().for_each(|experiment| timeline.observe_step(experiment.index()));
         let pinned = match pinned {
             Some((source, composer)) => Some((replay(source)?, composer)),
             None => None,
@@ -88,7 +95,8 @@ impl Animation {
         Ok(Animation {
             spec,
             frame_count: frames,
-            frame_interval: interval,
+            pace,
+            story,
             playback: Playback::new(speed),
             composer,
             timeline,
@@ -142,7 +150,8 @@ impl Animation {
 
     /// Draws a frame. Returns `None` while seeking to it, so that no call blocks for long; call it again to continue.
     pub fn draw(&mut self, frame: u32) -> Option<&DisplayList> {
-        let at = Time(self.spec.from.0 + (f64::from(frame) * self.frame_interval) as u64);
+        let clock = self.pace.seconds_at(self.spec.from) + f64::from(frame) / f64::from(self.spec.rate.max(1));
+        let at = self.pace.time_at(clock);
         let cursor = Cursor { at, steps: None };
         if self.seek_frame != Some(frame) {
             self.seek_frame = Some(frame);
@@ -161,7 +170,8 @@ impl Animation {
             self.composer.draw_footer(&self.timeline, &mut self.list.over);
         } else {
             self.composer.follow_cursor();
-            self.composer.draw(&self.timeline, &self.playback, false, &mut self.list);
+            let shot = Shot { clock, story: self.story.as_deref(), ..Shot::plain(&self.pace, &self.timeline, false) };
+            self.composer.draw_shot(&self.timeline, &self.playback, &shot, &mut self.list);
         }
         Some(&self.list)
     }

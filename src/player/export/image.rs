@@ -3,9 +3,12 @@
 use crate::model::World;
 use crate::model::state::Panel;
 use crate::player::parts::{LinkedViews, Playback, Viewport};
+use crate::player::queries::narration::Shot;
 use crate::player::queries::state_view;
+use crate::player::queries::step_panels::StepPanels;
 use crate::scene::{Anchor, ColorRole, DisplayList, Layer, Pen, Point, Target, Text, View, shorten, text_width};
 use crate::sim::format_time;
+use crate::story::Pace;
 use crate::timeline::Timeline;
 use crate::views::{self, Rect, ViewKind};
 
@@ -48,8 +51,8 @@ pub struct ImageComposer {
     views: LinkedViews,
     /// Chooses what the views focus on. The canvas draws no ring around it.
     selected: Option<Target>,
-    /// The IDs of a guided screen's panels and the templates of its hidden groups. `None` shows every panel.
-    guided: Option<(Vec<String>, Vec<u32>)>,
+    /// The templates of a guided screen's hidden groups. `None` shows every panel.
+    guided: Option<Vec<u32>>,
 }
 
 impl ImageComposer {
@@ -72,9 +75,9 @@ impl ImageComposer {
         }
     }
 
-    /// Shows only the panels with these IDs, without the groups of these templates.
-    pub fn show_only(&mut self, panels: Vec<String>, hidden: Vec<u32>) {
-        self.guided = Some((panels, hidden));
+    /// Shows only the panels of the guided step, without the groups of these templates.
+    pub fn show_step(&mut self, hidden: Vec<u32>) {
+        self.guided = Some(hidden);
     }
 
     /// Sets the caption unless there is one.
@@ -99,10 +102,16 @@ impl ImageComposer {
 
     /// Draws the run at its cursor. In a still image, messages show their direction.
     pub fn draw(&mut self, timeline: &Timeline, playback: &Playback, is_still: bool, list: &mut DisplayList) {
+        let pace = Pace::constant(playback.speed());
+        self.draw_shot(timeline, playback, &Shot::plain(&pace, timeline, is_still), list);
+    }
+
+    pub fn draw_shot(&mut self, timeline: &Timeline, playback: &Playback, shot: &Shot, list: &mut DisplayList) {
         let (main, side) = split_areas(self.subject, self.size);
+        self.viewport.sync_cards(timeline);
         self.viewport.sync(&timeline.run().world);
         match self.subject {
-            None | Some(ViewKind::Both) => self.viewport.draw(timeline, playback.speed(), is_still, list),
+            None | Some(ViewKind::Both) => self.viewport.draw_shot(timeline, shot, list),
             Some(ViewKind::State) => list.clear(),
             Some(kind) => {
                 let canvas = View { selected: self.selected, ..self.viewport.view().clone() };
@@ -118,10 +127,9 @@ impl ImageComposer {
 
     /// Returns the state view's panels.
     fn panels(&self, timeline: &Timeline) -> Vec<Panel> {
-        let Some((ids, hidden)) = &self.guided else { return state_view::panels(timeline, self.selected) };
-        let panels = state_view::panels_without(timeline, self.selected, hidden);
-        let with_id = |id: &String| panels.iter().find(|panel| panel.id == id);
-        ids.iter().filter_map(with_id).map(|panel| Panel { control: None, ..panel.clone() }).collect()
+        let Some(hidden) = &self.guided else { return state_view::panels(timeline, self.selected) };
+        let has_cards = self.viewport.has_cards() && self.subject != Some(ViewKind::State);
+        StepPanels { timeline, shown: None, selected: self.selected, hidden, has_cards }.build()
     }
 
     pub fn draw_footer(&self, timeline: &Timeline, layer: &mut Layer) {

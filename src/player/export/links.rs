@@ -27,7 +27,10 @@ pub fn display_state(
     let state = (views.state_mode() != StateMode::Default).then_some(&ViewKind::State);
     ViewState {
         digest: Some(timeline.run().digest()),
-        speed: Some(playback.speed()).filter(|speed| *speed != document.speed),
+        // Without a speed, a step and an embed follow their story.
+        speed: Some(playback.speed()).filter(|speed| {
+            !playback.is_automatic() && (*speed != document.speed || timeline.step_of_lesson().is_some())
+        }),
         selection,
         views: views.open().iter().chain(state).map(|kind| kind.name().to_owned()).collect(),
         step: (lesson.step() > 0).then_some(lesson.step() as u32 + 1),

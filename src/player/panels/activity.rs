@@ -23,7 +23,7 @@ pub fn node_charts(player: &Player, id: NodeId) -> Vec<ChartModel> {
             _ => {}
         }
     }
-    let frame = ChartFrame::new(player);
+    let frame = ChartFrame::new(player.timeline(), player.is_guided());
     let mut charts = vec![frame.chart("incoming messages".into(), "/s", rate_lines(received, lost))];
     if max_queue.values.iter().any(|value| *value > 0.0) {
         charts.push(frame.chart("queue".into(), "", vec![max_queue.into_chart_line("")]));
@@ -34,7 +34,7 @@ pub fn node_charts(player: &Player, id: NodeId) -> Vec<ChartModel> {
 /// Returns a chart of sent and lost messages for each direction of a link.
 pub fn link_charts(player: &Player, a: NodeId, b: NodeId) -> Vec<ChartModel> {
     let world = &player.timeline().run().world;
-    let frame = ChartFrame::new(player);
+    let frame = ChartFrame::new(player.timeline(), player.is_guided());
     let direction_chart = |(from, to): (NodeId, NodeId)| {
         world.node(from)?.link(to)?;
         let (mut sent, mut lost) = (WindowSeries::new(player, "sent"), WindowSeries::new(player, "lost"));

@@ -79,6 +79,7 @@ pub fn guide(player: &Player) -> Option<GuideModel> {
     let (step, phase) = (experiment.step(), player.step_phase());
     let progress = match (&attempt.trials, experiment.started_at().zip(experiment.expected_end())) {
         (Some(trials), _) => Some(trials.passed() as f64 / TRIAL_COUNT as f64),
+        _ if player.story_progress().is_some() => player.story_progress(),
         (_, span) => span.map(|(start, end)| timeline.now().since(start).0 as f64 / end.since(start).0.max(1) as f64),
     };
     let is_leading_in = player.guide().pending_pause(timeline).is_some_and(|at| timeline.now() < at);
@@ -110,6 +111,24 @@ fn anchor(player: &Player, step: &LessonStep) -> Option<NodeId> {
     let nodes = world.nodes().map(|(id, _)| id).filter(|id| world.matches_target(*id, name));
     let visible = nodes.filter_map(|id| Some((id, player.node_position(id)?)));
     visible.min_by(|(_, a), (_, b)| a.y.total_cmp(&b.y)).map(|(id, _)| id)
+}
+
+/// Returns whether the step's button goes below its node, or `None` if it would cover something on both sides.
+#[cfg(any(target_arch = "wasm32", test))]
+pub(crate) fn is_button_below(player: &Player, anchor: NodeId) -> Option<bool> {
+    /// The gaps from the node to a button above it and to one below its name, and the button's height, in pixels.
+    const GAPS: (f32, f32) = (20.0, 36.0);
+    const HEIGHT: f32 = 40.0;
+    let (at, radius) = player.node_position(anchor).zip(player.node_radius(anchor))?;
+    let half_width = 22.0 + crate::scene::text_width(&player.guided_step()?.action.as_ref()?.label, 14.0) * 0.5;
+    let is_clear = |top: f32| {
+        let corners = (at.offset(-half_width, top, 1.0), at.offset(half_width, top + HEIGHT, 1.0));
+        player.viewport().is_clear(corners.0, corners.1, player.timeline())
+    };
+    [(false, -radius - GAPS.0 - HEIGHT), (true, radius + GAPS.1)]
+        .into_iter()
+        .find(|(_, top)| is_clear(*top))
+        .map(|(is_below, _)| is_below)
 }
 
 fn result(player: &Player, experiment: &Experiment, outcome: &Outcome) -> ResultModel {

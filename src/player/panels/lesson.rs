@@ -139,6 +139,7 @@ pub fn translatable_texts(document: &Document) -> Vec<(String, String)> {
         texts.push(&step.title);
         texts.extend(step.action.iter().map(|action| &*action.label));
         texts.extend(step.texts().into_iter().flat_map(|(_, text)| text.split("\n\n")));
+        texts.extend(step.story.iter().flat_map(|story| story.texts()));
         texts.extend(step.tasks.iter().map(|task| &*task.text));
     }
     let key = |text: &str| parse_markup(text).iter().map(TextSpan::text).collect();

@@ -11,8 +11,8 @@ use super::seeker::SEEK_STEPS_PER_FRAME;
 pub struct Guide {
     /// Whether the page shows only what the step needs, as opposed to all controls.
     pub is_focused: bool,
-    /// The ID of the one panel that a narrow screen has room for.
-    pub only_panel: Option<String>,
+    /// The index of the one panel that a narrow screen has room for.
+    pub only_panel: Option<usize>,
     pub attempt: Attempt,
     /// The steps that the reader has finished. A challenge is finished once it is solved.
     finished: Vec<usize>,

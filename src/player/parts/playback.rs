@@ -21,16 +21,27 @@ pub struct Playback {
     backward: bool,
     /// Simulated seconds per second.
     speed: f64,
+    mode: SpeedMode,
     /// The fraction of a simulated microsecond carried over to the next frame.
     remainder: f64,
     /// Whether the last frame ran out of steps.
     lagging: bool,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SpeedMode {
+    /// The constant speed of the scenario or the step.
+    Default,
+    /// A constant speed that the user has chosen.
+    Chosen,
+    /// The story's pace, which plays at the speed where nothing is followed.
+    Automatic,
+}
+
 impl Playback {
     /// Starts playing forward.
     pub fn new(speed: f64) -> Playback {
-        Playback { playing: true, backward: false, speed, remainder: 0.0, lagging: false }
+        Playback { playing: true, backward: false, speed, mode: SpeedMode::Default, remainder: 0.0, lagging: false }
     }
 
     pub fn is_playing(&self) -> bool {
@@ -83,16 +94,35 @@ impl Playback {
         timeline.set_dense(false);
     }
 
-    /// Sets the speed, clamped to [`SPEED_RANGE`].
+    pub fn is_chosen(&self) -> bool {
+        self.mode == SpeedMode::Chosen
+    }
+
+    pub fn is_automatic(&self) -> bool {
+        self.mode == SpeedMode::Automatic
+    }
+
+    pub fn set_automatic(&mut self) {
+        self.mode = SpeedMode::Automatic;
+    }
+
+    /// Sets a constant speed that the user has chosen, clamped to [`SPEED_RANGE`].
     pub fn set_speed(&mut self, speed: f64) {
+        self.set_default_speed(speed);
+        self.mode = SpeedMode::Chosen;
+    }
+
+    /// Sets the speed of a scenario or a step.
+    pub fn set_default_speed(&mut self, speed: f64) {
         self.speed = speed.clamp(SPEED_RANGE.0, SPEED_RANGE.1);
+        self.mode = SpeedMode::Default;
     }
 
     /// Moves `delta` entries up or down in [`SPEED_STEPS`].
     pub fn step_speed(&mut self, delta: i32) {
         let last = SPEED_STEPS.len() - 1;
         let current = SPEED_STEPS.iter().position(|step| *step >= self.speed * 0.999).unwrap_or(last);
-        self.speed = SPEED_STEPS[current.saturating_add_signed(delta as isize).min(last)];
+        self.set_speed(SPEED_STEPS[current.saturating_add_signed(delta as isize).min(last)]);
     }
 
     /// Speeds up if `wait` would take more than `seconds` to play, provided that one of [`SPEED_STEPS`] is fast enough.

@@ -1,16 +1,20 @@
 //! The main canvas: node positions, the camera and highlights.
 
+mod story;
+
 use std::rc::Rc;
 
 use crate::editor::Position;
 use crate::link::{CameraFraming, ViewState};
 use crate::model::{Node, World};
+use crate::player::queries::narration::Shot;
 use crate::player::queries::{overlays, state_view};
 use crate::scenario::Document;
 use crate::scene::{
     self, DisplayList, DraggedLink, Focus, Insets, Layout, LayoutKind, Plan, Point, Stacking, Target, Theme, View,
 };
 use crate::sim::{CompactSort, NodeId};
+use crate::story::Pace;
 use crate::timeline::{Cursor, Timeline};
 use crate::trace::WINDOW;
 use crate::views;
@@ -43,6 +47,7 @@ pub struct Viewport {
     focus: Focus,
     /// The groups that are stacked otherwise.
     stacking: Stacking,
+    staging: story::Staging,
 }
 
 /// When the bottleneck was last computed.
@@ -68,6 +73,7 @@ impl Viewport {
             bottleneck_age: None,
             focus: Focus::default(),
             stacking: Stacking::of(document),
+            staging: story::Staging::default(),
         }
     }
 
@@ -78,7 +84,9 @@ impl Viewport {
         let view = View { width, height, camera, stretch, theme, only: self.view.only.clone(), ..View::default() };
         let is_fitted = self.view.framing(&self.layout).is_none() && self.plan.at.is_empty();
         let refit = self.link_framing.is_none() && (is_fitted || (self.view.width - width).abs() > 2.0);
-        Viewport { view, auto_fit: self.auto_fit || refit, bottleneck_age: None, ..self.clone() }
+        let mut copy = Viewport { view, auto_fit: self.auto_fit || refit, bottleneck_age: None, ..self.clone() };
+        copy.staging.covered = 0.0;
+        copy
     }
 
     pub fn view(&self) -> &View {
@@ -159,6 +167,7 @@ impl Viewport {
         let View { width, height, insets, theme, reduced_motion, .. } = previous.view;
         let selected = self.view.selected;
         self.view = View { width, height, insets, theme, reduced_motion, selected, ..View::default() };
+        self.staging.covered = previous.staging.covered;
         self.relayout(world);
     }
 
@@ -186,7 +195,9 @@ impl Viewport {
             self.focus.clone()
         });
         self.update_drawn_groups();
+        self.view.insets.bottom = self.staging.covered + self.footer_height();
         self.layout.update(&self.plan, world, self.view.aspect());
+        self.layout.size_cards(&self.view);
         if self.auto_fit {
             self.view.fit(&self.layout);
         } else if let Some(CameraFraming { near, zoom, off: offset }) = &self.link_framing {
@@ -216,6 +227,7 @@ impl Viewport {
 
     pub fn set_insets(&mut self, insets: Insets, world: &World) {
         self.view.insets = insets;
+        self.staging.covered = insets.bottom;
         self.relayout(world);
     }
 
@@ -453,8 +465,13 @@ impl Viewport {
         !self.view.recent.is_empty()
     }
 
-    /// Draws the canvas. Messages are labeled when `paused`.
+    /// Draws the canvas at a constant speed. Messages are labeled when `paused`.
     pub fn draw(&mut self, timeline: &Timeline, speed: f64, paused: bool, list: &mut DisplayList) {
+        self.draw_shot(timeline, &Shot::plain(&Pace::constant(speed), timeline, paused), list);
+    }
+
+    pub fn draw_shot(&mut self, timeline: &Timeline, shot: &Shot, list: &mut DisplayList) {
+        let paused = shot.is_paused;
         self.view.paused = paused;
         let age = if paused {
             BottleneckAge::Paused(timeline.cursor())
@@ -464,13 +481,13 @@ impl Viewport {
         if self.bottleneck_age.replace(age) != Some(age) {
             self.view.bottleneck = state_view::bottleneck(timeline);
         }
-        self.view.recent = overlays::recent_losses(timeline, speed);
+        self.view.recent = overlays::recent_losses(timeline, shot);
         self.view.again = overlays::retransmissions(timeline);
         self.view.led = match self.view.hovered.or(self.view.selected) {
             Some(Target::Flight(record)) => views::causal_chain(timeline.log(), record),
             _ => Vec::new(),
         };
-        scene::build(&timeline.run().world, &self.view, &self.layout, list);
+        self.build(timeline, shot, list);
     }
 
     fn selected_positions(&self, world: &World) -> Vec<(NodeId, Point)> {

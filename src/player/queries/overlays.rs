@@ -6,25 +6,27 @@ use crate::sim::{RecordId, Time};
 use crate::timeline::Timeline;
 use crate::trace::Log;
 
+use super::narration::Shot;
+
 /// How long a lost message stays visible, in seconds of playback.
-const LOSS_FADE_SECONDS: f64 = 0.6;
+const LOSS_FADE_SECONDS: f64 = 1.2;
 /// The limit on messages per overlay. More could not be distinguished on the canvas.
 const MAX_MESSAGES: usize = 400;
 
-/// Returns the lost messages that are still fading out at this playback speed.
-pub fn recent_losses(timeline: &Timeline, speed: f64) -> Vec<LostMessage> {
-    let fade_micros = LOSS_FADE_SECONDS * 1e6 * speed;
-    let now = timeline.now();
-    let from = Time(now.0.saturating_sub(fade_micros as u64));
+/// Returns the lost messages that are still fading out at a moment of playback.
+pub fn recent_losses(timeline: &Timeline, shot: &Shot) -> Vec<LostMessage> {
+    let from = shot.pace.time_at(shot.clock - LOSS_FADE_SECONDS);
     let log = timeline.log();
-    let lost = log.since(from).filter_map(|record| {
+    let lost = log.since(from).rev().filter_map(|record| {
         let RecordKind::Lost { to, message, why: reason } = &record.what else { return None };
         let progress = progress_at(log, record.cause, record.at);
-        let age = (now.since(record.at).0 as f64 / fade_micros) as f32;
+        let age = (shot.age(record.at) / LOSS_FADE_SECONDS) as f32;
         let (from, to, reason, family) = (record.node, *to, *reason, message.family());
         Some(LostMessage { from, to, progress, age: age.min(1.0), family, why: reason })
     });
-    lost.take(MAX_MESSAGES).collect()
+    let mut latest: Vec<LostMessage> = lost.take(MAX_MESSAGES).collect();
+    latest.reverse();
+    latest
 }
 
 /// Returns the messages in flight that a retry timer sent.

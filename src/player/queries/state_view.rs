@@ -26,7 +26,7 @@ pub fn bottleneck(timeline: &Timeline) -> Option<(u32, f32)> {
     timeline.document().has_calls().then(|| state::bottleneck(&scope(timeline, None))).flatten()
 }
 
-fn scope(timeline: &Timeline, selected: Option<Target>) -> Scope<'_> {
+pub fn scope(timeline: &Timeline, selected: Option<Target>) -> Scope<'_> {
     let run = timeline.run();
     Scope::new(&run.world, &run.history, timeline.log().slices_since(Time::ZERO), selected_node(selected))
 }

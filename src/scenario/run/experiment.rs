@@ -25,8 +25,9 @@ const MAX_OTHER_ACTIONS: usize = 3;
 /// How an experiment ended.
 #[derive(Debug)]
 pub(crate) struct Outcome {
+    pub at: Time,
     pub values: Values,
-    /// The first answer that the run satisfies.
+    /// The first answer that the run satisfies, if the question's premise happened.
     pub answer: Option<usize>,
     /// Whether the step's explanation applies to this run. In a challenge, whether it is solved.
     pub is_expected: bool,
@@ -240,8 +241,11 @@ impl Experiment {
         let target = self.target.clone().unwrap_or(Quantity::Number(f64::NAN, ValueUnit::Number));
         let values = measurements.values(vec![(TARGET_VALUE.to_owned(), target)], step, now, &document, cx);
         let holds = |expression: &String| is_true(evaluate_with(expression, &values));
-        let answer = step.answers.iter().position(|answer| holds(&answer.when));
         let is_script_done = !self.is_off_script && self.performed >= step.script().len();
+        let answer = step.answers.iter().position(|answer| holds(&answer.when)).filter(|index| {
+            // After a further action, a wrong answer may be true of the run without being true of the question.
+            is_script_done && (self.other_actions.is_empty() || step.answers[*index].correct)
+        });
         let is_expected = match &step.challenge {
             Some(challenge) => is_script_done && self.other_actions.is_empty() && holds(&challenge.goal),
             None => {
@@ -253,7 +257,7 @@ impl Experiment {
         if step.live_challenge().is_some() && !is_expected && self.other_actions.is_empty() && has_time_left {
             self.due = Some(now + GOAL_INTERVAL);
         } else {
-            (self.due, self.outcome) = (None, Some(Rc::new(Outcome { values, answer, is_expected })));
+            (self.due, self.outcome) = (None, Some(Rc::new(Outcome { at: now, values, answer, is_expected })));
         }
     }
 }
@@ -312,6 +316,12 @@ impl Run {
             experiment
                 .on_due((due, self.steps), &Run::build_context(&self.world, &self.metrics, &self.last_violations));
         }
+    }
+
+    /// Passes the records of the latest step to a watcher, and returns whether its condition is met since a time.
+    pub(crate) fn meets(&self, watcher: &mut ConditionWatcher, records: &[Record], since: Time) -> bool {
+        let cx = EvalContext { since: (since, 0), ..self.eval_context() };
+        watcher.process(records, KindSet::from_records(records), true, &cx)
     }
 
     /// Simulates a copy of the run, and returns when a condition is first met, if that is by `limit` and within `budget` steps.

@@ -68,6 +68,7 @@ impl Document {
         step.setup.iter().for_each(|setup| self.check_setup(setup, reader));
         step.screen.iter().for_each(|screen| self.check_screen(screen, reader));
         step.challenge.iter().for_each(|challenge| self.check_challenge(step, challenge, reader));
+        step.story.iter().for_each(|story| self.check_story(step, story, is_known_name, reader));
         self.check_values(step, is_known_name, reader);
         if step.only_plays() && step.setup.as_ref().is_some_and(|setup| setup.pause_when.is_some()) {
             reader.report_in(

@@ -54,6 +54,23 @@ pub(super) fn draw_body(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node:
         None => (ColorRole::FamilyFill(sprite.family), ColorRole::Family(sprite.family)),
     };
     let (fill, icon_color) = if solid { (color, ColorRole::Paper) } else { (tint, color) };
+    if let Some(half) = sprite.card {
+        let (fill, pen) = match status {
+            Status::Up if is_degraded(node) => (tint, Pen::new(ColorRole::Warn, 3.5)),
+            Status::Up => (tint, Pen::new(color, if solid { 3.5 } else { 2.0 })),
+            Status::Starting => (ColorRole::Paper, Pen::new(color, 2.0).dash(Dash::Dotted)),
+            Status::Paused | Status::Crashed => {
+                (ColorRole::DownFill, Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed))
+            }
+        };
+        glyph::draw_card(layer, sprite.at, half, 0.0, Some(fill), pen);
+        if status == Status::Crashed {
+            let at = sprite.at.offset(half.x, half.y, -1.0);
+            layer.circle(at, 9.5, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Warn, 1.5)));
+            layer.cross(at, 4.0, Pen::new(ColorRole::Warn, 2.25));
+        }
+        return;
+    }
     let scale = scene.scale;
     if scale < MIN_SHAPE_SCALE {
         // Too small for a shape.

@@ -17,7 +17,7 @@ const TIER_HALF_WIDTH: f32 = 95.0;
 
 /// Returns the headings of the tiers that have a node to show.
 pub(super) fn texts(scene: &Scene) -> Vec<Text> {
-    let headings = scene.layout.headings().iter().filter(|_| scene.scale >= MIN_SCALE);
+    let headings = scene.layout.headings().iter().filter(|_| scene.scale >= MIN_SCALE && !scene.layout.has_cards());
     headings
         .filter(|heading| scene.view.only.is_empty() || has_nodes(scene, heading))
         .map(|heading| text(scene, heading))

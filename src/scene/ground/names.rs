@@ -13,17 +13,20 @@ use crate::sim::{NodeId, Status};
 
 /// Places the names, if possible clear of `lines`, and the status lines below them.
 pub(super) fn draw_names(scene: &Scene, list: &mut DisplayList, lines: &[(Point, Point)]) {
-    let shapes: Vec<_> = scene.shapes().filter(|(_, _, sprite)| scene.is_visible(sprite.at, 30.0)).collect();
+    let visible = scene.shapes().filter(|(_, _, sprite)| scene.is_visible(sprite.at, 30.0));
+    // A card has its name inside.
+    let (cards, shapes): (Vec<_>, Vec<_>) = visible.partition(|(_, _, sprite)| sprite.card.is_some());
     let requests: Vec<LabelRequest> =
         shapes.iter().map(|(id, node, sprite)| request(scene, *id, node, sprite)).collect();
-    let obstacles: Vec<BoundingBox> = list.ground.texts.iter().map(Text::bounds).collect();
+    let mut obstacles: Vec<BoundingBox> = list.ground.texts.iter().map(Text::bounds).collect();
     let has_headings = !scene.layout.headings().is_empty() && !obstacles.is_empty();
+    obstacles.extend(cards.iter().map(|(_, _, sprite)| scene.body(sprite)));
     let canvas = BoundingBox {
         min: Point::new(0.0, scene.view.insets.top),
-        max: Point::new(scene.view.width, scene.view.height),
+        max: Point::new(scene.view.width, scene.view.height - scene.narration.footer.height),
     };
     let (font, labels) = place_labels(&requests, &Surroundings { canvas, obstacles: &obstacles, lines });
-    let mut named_groups = Vec::new();
+    let mut named_groups: Vec<u32> = cards.iter().map(|(_, node, _)| node.template).collect();
     for label in labels {
         let (id, node, sprite) = shapes[label.request_index];
         named_groups.push(node.template);

@@ -21,12 +21,16 @@ pub(in crate::scene) struct Footprint {
     /// The width of the name at a font size of 1, or 0 if the name is not shown.
     pub name_width: f32,
     pub has_status: bool,
+    /// The group of a node that is drawn on its own.
+    pub template: Option<u32>,
+    /// Whether it has a link within its group.
+    pub has_peers: bool,
 }
 
 impl Footprint {
     /// Returns the room for a typical node without a name.
     pub fn nameless(at: Point) -> Footprint {
-        Footprint { at, radius: 26.0, name_width: 0.0, has_status: true }
+        Footprint { at, radius: 26.0, name_width: 0.0, has_status: true, template: None, has_peers: false }
     }
 }
 
@@ -63,7 +67,16 @@ impl Layout {
             let (glyph, family) = glyph::glyph_for_kind(node.kind);
             let name_width = if self.is_packed(id) { 0.0 } else { text_width(&self.label(world, id), 1.0) };
             let has_status = family != Family::People || self.anchors.contains_key(&id);
-            footprints.push(Footprint { at, radius: glyph::radius(glyph), name_width, has_status });
+            let template = (!self.anchors.contains_key(&id)).then_some(node.template);
+            let has_peers = node.links.iter().any(|link| world.group_index(link.to) == template);
+            footprints.push(Footprint {
+                at,
+                radius: glyph::radius(glyph),
+                name_width,
+                has_status,
+                template,
+                has_peers,
+            });
         }
         // Dragging one node onto another must not shrink them all.
         let min_distance = if plan.at.is_empty() && plan.positions.is_empty() { 0.0 } else { MIN_DISTANCE };

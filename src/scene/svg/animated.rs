@@ -10,8 +10,9 @@ use std::ops::Range;
 
 use crate::scene::display_list::{DisplayList, Dot, Mark};
 use crate::scene::geometry::Point;
-use crate::scene::layer::{Layer, Text};
+use crate::scene::layer::{Dash, Item, Layer, Pen};
 use crate::scene::theme::Theme;
+use crate::sim::RecordId;
 
 use super::palette::Palette;
 use super::sequence::Sequence;
@@ -27,6 +28,11 @@ const TAIL_STEP: f32 = 4.0;
 /// About the size of a track's markup, in bytes.
 const TRACK_BYTES: usize = 200;
 
+/// Distinguishes the track of a label from that of its message. No record has this ID.
+const TAG_TRACK: u64 = 1 << 63;
+/// Moves the beads of flows by their spacing in every `BEAD_SECONDS`.
+const FLOW_RULES: &str =
+    "#motion [stroke-dashoffset]{animation:flow .4s linear infinite}@keyframes flow{to{stroke-dashoffset:0}}\n";
 const STILL_RULES: &str = "@media print,(prefers-reduced-motion:reduce){#still{display:inline!important}\
                            #motion{display:none!important}}\n\
                            #still:target{display:inline!important}#still:target~#motion{display:none!important}\n";
@@ -86,13 +92,20 @@ impl AnimatedSvg {
             self.add_layers(frame..(frame + update_interval).min(self.last_frame), list);
         }
         for dot in &list.dots {
-            let labels = list.message_labels.iter().filter(|(record, _)| *record == dot.record);
-            let labels = labels.map(|(_, index)| {
-                let text = &list.live.texts[*index];
-                let at = Point::new(libm::roundf(text.at.x - dot.x), libm::roundf(text.at.y - dot.y));
-                self.svg.markup(|svg| svg.write_text(&Text { at, ..text.clone() }))
+            self.tracks.add(frame, dot);
+        }
+        // A label has a track of its own, as a dot without a size.
+        for tag in &list.tags {
+            let Some(dot) = list.dots.iter().find(|dot| dot.record == tag.record) else { continue };
+            let record = RecordId(tag.record.0 | TAG_TRACK);
+            let anchor = Dot { x: tag.at.x, y: tag.at.y, radius: 0.0, record, ..*dot };
+            let mut layer = Layer::default();
+            tag.draw(&mut layer, Point::default());
+            let markup = self.svg.markup(|svg| {
+                layer.items.iter().for_each(|item| svg.write_item(&layer, item));
+                layer.texts.iter().for_each(|text| svg.write_text(text));
             });
-            self.layer_bytes += self.tracks.add(frame, dot).labels.add(frame..frame + 1, labels.collect());
+            self.layer_bytes += self.tracks.add(frame, &anchor).labels.add(frame..frame + 1, vec![markup]);
         }
     }
 
@@ -101,7 +114,7 @@ impl AnimatedSvg {
         let motion = (self.last_frame > 0).then(|| self.motion());
         let svg = &mut self.svg;
         svg.write_start(size, title, description);
-        let _ = writeln!(svg.output, "<style>\n{}{STILL_RULES}</style>", svg.palette.dark_rules());
+        let _ = writeln!(svg.output, "<style>\n{}{FLOW_RULES}{STILL_RULES}</style>", svg.palette.dark_rules());
         if let Some(motion) = motion {
             let hide = "<set attributeName=\"display\" to=\"none\"/>";
             let _ = write!(svg.output, "<g id=\"still\">{hide}\n{}</g>\n{motion}", self.still);
@@ -113,12 +126,15 @@ impl AnimatedSvg {
     }
 
     fn add_layers(&mut self, frames: Range<u32>, list: &DisplayList) {
-        let layers: [(&Layer, &[_]); 3] = [(&list.ground, &[]), (&list.live, &list.message_labels), (&list.over, &[])];
-        for ((layer, moving), [shapes, texts]) in layers.into_iter().zip(&mut self.layers) {
-            let items = layer.items.iter().map(|item| self.svg.markup(|svg| svg.write_item(layer, item)));
+        let (first_item, first_text) = list.tags_from;
+        let moving = [0..0, 0..0, 0..list.tags.len()];
+        let layers = [&list.ground, &list.live, &list.over].into_iter().zip(moving);
+        for ((layer, tags), [shapes, texts]) in layers.zip(&mut self.layers) {
+            let is_fixed = |index: usize, first: usize| !tags.contains(&index.wrapping_sub(first));
+            let items = layer.items.iter().enumerate().filter(|(index, _)| is_fixed(*index, first_item));
+            let items = items.map(|(_, item)| self.svg.markup(|svg| svg.write_item(layer, &without_phase(*item))));
             self.layer_bytes += shapes.add(frames.clone(), items.collect());
-            let fixed =
-                layer.texts.iter().enumerate().filter(|(index, _)| moving.iter().all(|label| label.1 != *index));
+            let fixed = layer.texts.iter().enumerate().filter(|(index, _)| is_fixed(*index, first_text));
             let fixed = fixed.map(|(_, text)| self.svg.markup(|svg| svg.write_text(text)));
             self.layer_bytes += texts.add(frames.clone(), fixed.collect());
         }
@@ -136,7 +152,8 @@ impl AnimatedSvg {
         let [ground, live, over] = &self.layers;
         ground.iter().chain(live).for_each(|sequence| clock.write_sequence(&mut output, sequence, &all_frames));
         let mut shapes = Vec::new();
-        for track in self.tracks.all.iter().filter(|track| track.frames().start < self.last_frame) {
+        let shown = || self.tracks.all.iter().filter(|track| track.frames().start < self.last_frame);
+        for track in shown().filter(|track| !track.is_label()) {
             let dot = track.appearance();
             // Rounding lets dots share shapes. The shape is rotated, which would turn a mark into another sign.
             let tail = libm::roundf(dot.tail / TAIL_STEP) * TAIL_STEP;
@@ -144,14 +161,27 @@ impl AnimatedSvg {
             let shape = self.svg.markup(|svg| svg.write_dot(&at_origin));
             let index = shapes.iter().position(|other| *other == shape).unwrap_or(shapes.len());
             shapes.extend((index == shapes.len()).then_some(shape));
-            clock.write_track(&mut output, track, index, self.last_frame);
+            clock.write_track(&mut output, track, Some(index), self.last_frame);
         }
+        shown()
+            .filter(|track| track.is_label())
+            .for_each(|track| clock.write_track(&mut output, track, None, self.last_frame));
         over.iter().for_each(|sequence| clock.write_sequence(&mut output, sequence, &all_frames));
         output.push_str("</g>\n<defs>\n");
         for (index, shape) in shapes.iter().enumerate() {
             let _ = writeln!(output, "<g id=\"m{index}\">{shape}</g>");
         }
         output + "</defs>\n"
+    }
+}
+
+/// Returns a flow with its beads at rest. [`FLOW_RULES`] moves them, so a flow is written only when its strength changes.
+fn without_phase(item: Item) -> Item {
+    match item {
+        Item::Curve { from, via, to, pen: pen @ Pen { dash: Dash::Flowing(_), .. } } => {
+            Item::Curve { from, via, to, pen: pen.dash(Dash::Flowing(0)) }
+        }
+        other => other,
     }
 }
 
@@ -192,7 +222,7 @@ impl Clock {
     }
 
     /// Writes a group that has no size until its animation replaces the transform. It rests during its last frame.
-    fn write_track(&self, output: &mut String, track: &Track, shape: usize, last_frame: u32) {
+    fn write_track(&self, output: &mut String, track: &Track, shape: Option<usize>, last_frame: u32) {
         let frames = track.frames().start..track.frames().end.min(last_frame);
         let length = frames.end - frames.start;
         let mut keyframes = track.keyframes();
@@ -201,15 +231,17 @@ impl Clock {
         let list = |item: &dyn Fn(&(u32, Point)) -> String| keyframes.iter().map(item).collect::<Vec<_>>().join(";");
         let values = list(&|(_, at)| Coordinates(*at).to_string());
         let times = list(&|(frame, _)| format!("{}", f64::from(frame * 10_000 / length) / 1e4));
-        let dot = track.appearance();
-        let degrees = libm::roundf(libm::atan2f(dot.dy, dot.dx).to_degrees());
         let _ = write!(
             output,
             "<g transform=\"scale(0)\"><animateTransform attributeName=\"transform\" type=\"translate\" {} \
-             values=\"{values}\" keyTimes=\"{times}\"/><use href=\"#m{shape}\" transform=\"rotate({})\"/>",
-            self.timing(&frames),
-            Number(degrees)
+             values=\"{values}\" keyTimes=\"{times}\"/>",
+            self.timing(&frames)
         );
+        if let Some(shape) = shape {
+            let dot = track.appearance();
+            let degrees = libm::roundf(libm::atan2f(dot.dy, dot.dx).to_degrees());
+            let _ = write!(output, "<use href=\"#m{shape}\" transform=\"rotate({})\"/>", Number(degrees));
+        }
         self.write_sequence(output, &track.labels, &track.frames());
         output.push_str("</g>\n");
     }

@@ -24,6 +24,11 @@ impl Track {
         self.first_frame..self.first_frame + self.samples.len() as u32
     }
 
+    /// Returns whether it is the track of a label, which has no dot.
+    pub fn is_label(&self) -> bool {
+        self.samples[0].radius == 0.0
+    }
+
     /// Returns the dot as it looks halfway.
     pub fn appearance(&self) -> Dot {
         self.samples[self.samples.len() / 2]

@@ -51,7 +51,7 @@ impl<P: Payload> World<P> {
             checksum ^= node.generation as usize ^ node.links.len() ^ node.clock.drift() as usize ^ node.inbox.len();
         }
         for node in nodes() {
-            checksum ^= usize::from(node.actor.timer_is_set(0, 0));
+            checksum ^= usize::from(node.actor.timer_set_at(0, 0).is_some());
             for (link, peer) in node.links.iter().zip(node.peers.as_slice()).take(PREFETCH_LINKS) {
                 checksum ^= (link.to.0 ^ peer.id.0) as usize;
             }

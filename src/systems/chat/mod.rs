@@ -16,6 +16,7 @@ pub mod protocol;
 pub mod routing;
 mod sender;
 mod state;
+mod subject;
 mod supervisor;
 pub mod view_service;
 

@@ -14,9 +14,9 @@ use super::database::Database;
 use super::primary_backup::Role;
 use super::sender::Sender;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: &[super::subject::PHONES], ..StateView::NONE };
 
-fn panels(scope: &Scope) -> Vec<Panel> {
+pub(super) fn panels(scope: &Scope) -> Vec<Panel> {
     let clients = scope.all::<Client>();
     let lost = lost_messages(scope);
     let Some(first) = scope.focus(&clients, |client| lost.iter().any(|item| author(*item) == client.id)) else {

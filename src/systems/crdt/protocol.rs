@@ -109,6 +109,12 @@ impl OrSet {
         elements.retain(|element| !self.tombstones.contains_key(element));
         elements
     }
+    /// Returns each element with the replica and the number of an update that added it.
+    pub(super) fn tags(&self) -> impl Iterator<Item = (u64, NodeId, u64)> {
+        let live = self.tags.iter().filter(|((element, _), _)| !self.tombstones.contains_key(element));
+        live.map(|((element, owner), number)| (*element, *owner, *number))
+    }
+
     pub fn contains(&self, element: u64) -> bool {
         self.elements().contains(&element)
     }

@@ -3,6 +3,7 @@
 mod caches;
 mod databases;
 mod load;
+mod subjects;
 mod tail;
 mod tasks;
 mod utilization;
@@ -24,6 +25,7 @@ pub(super) const VIEW: StateView = StateView {
     bottleneck: utilization::bottleneck,
     panels,
     badge,
+    subjects: subjects::SUBJECTS,
     observers: || vec![Box::new(Sampler(count_requests)), Box::new(tail::RecentCalls::default())],
     ..StateView::NONE
 };

@@ -7,6 +7,7 @@ mod names;
 mod participant;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{ComponentKind, Icon, KindInfo, System};
 

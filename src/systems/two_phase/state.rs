@@ -10,7 +10,7 @@ use super::coordinator::TxCoordinator;
 use super::participant::TxParticipant;
 use super::protocol::{Step, TwoPhaseEvent, TxId};
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: &[super::subject::MONEY], ..StateView::NONE };
 
 const WINDOW: Micros = Micros::secs(4);
 

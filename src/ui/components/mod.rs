@@ -8,6 +8,7 @@ mod dialogs;
 mod dock;
 mod editor;
 mod embed_page;
+mod follow;
 mod guide;
 mod header;
 mod language_offer;

@@ -161,9 +161,10 @@ impl ViewInput {
     }
 
     fn on_state_click(&self, event: &MouseEvent) {
-        if let Some(target) = self.renderer.hit_view(self.kind, position(event), false) {
-            self.session.dispatch(Action::Select(Some(target)));
-        }
+        let select =
+            self.renderer.hit_view(self.kind, position(event), false).map(|target| Action::Select(Some(target)));
+        let action = select.or_else(|| self.session.player().offer_to_follow(position(event)));
+        action.into_iter().for_each(|action| self.session.dispatch(action));
     }
 
     fn on_chart_click(&self, event: &MouseEvent) {

@@ -47,6 +47,7 @@ impl Services {
     }
 
     pub fn for_embed(session: &Session, settings: &Settings, open: UrlOpener) -> Self {
+        session.with_player_mut(crate::player::Player::prefer_auto_speed);
         let embed = Embed::new(session.clone());
         let subscriptions = vec![embed.follow_session()];
         embed.apply_query();

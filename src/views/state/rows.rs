@@ -238,26 +238,31 @@ pub(super) fn draw_bars(painter: &mut PanelPainter, bars: &[Bar], area: Rect) {
             draw_queue(painter, waiting, rest.slice_x(rest.x, split - 5.0));
         }
         let track = rest.slice_x(split, rest.right()).inset(0.0, (row.height * 0.5 - 7.0).max(3.0));
-        let x = |fraction: f32| track.at((fraction.clamp(0.0, 1.0), 0.0)).x;
-        painter.rect(track, 3.0, Some(ColorRole::Faint), None);
-        if bar.range != (0.0, 0.0) {
-            let left = x(bar.range.0).min(track.right() - 2.0);
-            painter.rect(
-                track.slice_x(left, x(bar.range.1).max(left + 2.0)),
-                3.0,
-                Some(ColorRole::from_hue(bar.hue)),
-                None,
-            );
-        }
-        if let Some(mark) = bar.threshold.map(x) {
-            let ends = (Point::new(mark, track.y - 2.5), Point::new(mark, track.bottom() + 2.5));
-            painter.layer.line(ends.0, ends.1, Pen::new(ColorRole::Text, 1.5));
-        }
+        draw_track(painter, bar, track);
+    }
+}
+
+/// Draws the filled part of a gauge and its threshold.
+pub(super) fn draw_track(painter: &mut PanelPainter, bar: &Bar, track: Rect) {
+    let x = |fraction: f32| track.at((fraction.clamp(0.0, 1.0), 0.0)).x;
+    painter.rect(track, 3.0, Some(ColorRole::Faint), None);
+    if bar.range != (0.0, 0.0) {
+        let left = x(bar.range.0).min(track.right() - 2.0);
+        painter.rect(
+            track.slice_x(left, x(bar.range.1).max(left + 2.0)),
+            3.0,
+            Some(ColorRole::from_hue(bar.hue)),
+            None,
+        );
+    }
+    if let Some(mark) = bar.threshold.map(x) {
+        let ends = (Point::new(mark, track.y - 2.5), Point::new(mark, track.bottom() + 2.5));
+        painter.layer.line(ends.0, ends.1, Pen::new(ColorRole::Text, 1.5));
     }
 }
 
 /// Draws a square per waiting request, the oldest at the right, and their number.
-fn draw_queue(painter: &mut PanelPainter, waiting: &[Hue], area: Rect) {
+pub(super) fn draw_queue(painter: &mut PanelPainter, waiting: &[Hue], area: Rect) {
     const COUNT_WIDTH: f32 = 22.0;
     let y = area.center().y;
     if waiting.is_empty() {

@@ -1,6 +1,6 @@
 //! The widgets in which position has a meaning: diagrams and chat screens.
 
-use crate::model::state::{ChatScreen, Chip, Diagram, Fill, Hue, Marker, Shape};
+use crate::model::state::{Bubble, ChatScreen, Chip, Diagram, Fill, Hue, Marker, Shape};
 use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
 use crate::sim::CompactSort;
 
@@ -184,20 +184,24 @@ pub(super) fn draw_screens(painter: &mut PanelPainter, screens: &[ChatScreen], a
         let capacity = ((inner.height + 1.5 - header_height) / pitch).max(0.0) as usize;
         for (row, bubble) in screen.bubbles[screen.bubbles.len().saturating_sub(capacity)..].iter().enumerate() {
             let row = Rect { y: rule + padding + 1.0 + row as f32 * pitch, height: pitch - padding.max(2.0), ..inner };
-            // A fault keeps its status. Otherwise the text comes first, since the fill repeats the status.
-            let fraction = if bubble.chip.hue == Hue::Bad { 0.7 } else { 1.0 };
-            let width = (Font::CHIP.width(&bubble.chip.text) + 16.0).min(row.width * fraction);
-            let (body, status, anchor) = match bubble.own {
-                true => (row.slice_x(row.right() - width, row.right()), row.right() - width - 4.0, Anchor::End),
-                false => (row.slice_x(row.x, row.x + width), row.x + width + 4.0, Anchor::Start),
-            };
-            let (fill, pen) = chip_style(&bubble.chip);
-            painter.rect(body, 9.0, Some(fill), pen);
-            painter.chip_text(body.inset(6.0, 0.0), &bubble.chip, false);
-            let room = row.width - width - 2.0;
-            if bubble.chip.hue == Hue::Bad || Font::NOTE.width(&bubble.status) <= room {
-                painter.text(Point::new(status, row.center().y), anchor, Font::NOTE, room, &bubble.status);
-            }
+            draw_bubble(painter, bubble, row);
         }
+    }
+}
+
+pub(super) fn draw_bubble(painter: &mut PanelPainter, bubble: &Bubble, row: Rect) {
+    // A fault keeps its status. Otherwise the text comes first, since the fill repeats the status.
+    let fraction = if bubble.chip.hue == Hue::Bad { 0.7 } else { 1.0 };
+    let width = (Font::CHIP.width(&bubble.chip.text) + 16.0).min(row.width * fraction);
+    let (body, status, anchor) = match bubble.own {
+        true => (row.slice_x(row.right() - width, row.right()), row.right() - width - 4.0, Anchor::End),
+        false => (row.slice_x(row.x, row.x + width), row.x + width + 4.0, Anchor::Start),
+    };
+    let (fill, pen) = chip_style(&bubble.chip);
+    painter.rect(body, 9.0, Some(fill), pen);
+    painter.chip_text(body.inset(6.0, 0.0), &bubble.chip, false);
+    let room = row.width - width - 2.0;
+    if bubble.chip.hue == Hue::Bad || Font::NOTE.width(&bubble.status) <= room {
+        painter.text(Point::new(status, row.center().y), anchor, Font::NOTE, room, &bubble.status);
     }
 }

@@ -1,6 +1,6 @@
 //! The widgets with a time axis: swimlanes, plots and the latency histogram.
 
-use crate::model::state::{Band, Hue, Lanes, Plot, Span, Widget, format_duration};
+use crate::model::state::{Band, Hue, Lanes, Panel, Plot, PlotMarks, Span, Widget, format_duration};
 use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
 use crate::sim::{Micros, SortedMap, Time, format_time};
 use crate::views::Axis;
@@ -18,6 +18,8 @@ const THIN_LANE_PITCH: f32 = 2.0;
 /// The side of the squares in each of which a series has at most one dot, or one cross.
 const DOT_CELL: f32 = 2.0;
 const CROSS_CELL: f32 = 5.0;
+/// A plot of this height has a grid line halfway up.
+const MIN_HEIGHT_WITH_MIDDLE: f32 = 70.0;
 /// The number of a plot's latest faults that are labeled.
 const MAX_BAND_LABELS: usize = 8;
 
@@ -107,19 +109,36 @@ fn round_up(value: f64) -> f64 {
         .unwrap_or(value)
 }
 
-pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, bands: &[Band], area: Rect) {
+/// Where a plot was drawn, and the times and values at its edges.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PlotFrame {
+    area: Rect,
+    times: (Time, Time),
+    values: (f64, f64),
+}
+
+impl PlotFrame {
+    pub fn point(&self, (at, value): (Time, f64)) -> Point {
+        let x = at.since(self.times.0).0 as f32 / self.times.1.since(self.times.0).0.max(1) as f32;
+        self.area.at((x, 1.0 - ((value - self.values.0) / (self.values.1 - self.values.0)) as f32))
+    }
+}
+
+pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, panel: &Panel, area: Rect) -> Option<PlotFrame> {
     let frame = Rect { y: area.y + 8.0, height: area.height - AXIS_HEIGHT - 8.0, ..area };
     let frame = frame.slice_x(area.x + VALUE_AXIS_WIDTH, area.right() - 4.0);
     if frame.height < 14.0 {
-        return;
+        return None;
     }
-    shade_faults(painter, plot, bands, frame);
+    shade_faults(painter, plot, &panel.bands, frame);
     let axis = draw_time_axis(painter, plot.from, plot.to, frame);
     let values = || plot.series.iter().flat_map(|series| &series.points).map(|(_, value)| *value);
-    let (min, max) = values().fold((0.0, 0.0), |(min, max): (f64, f64), v| (min.min(v), max.max(v)));
+    let extent = values().chain(panel.marks.lines.iter().map(|(value, _)| *value));
+    let (min, max) = extent.fold((0.0, 0.0), |(min, max): (f64, f64), v| (min.min(v), max.max(v)));
     let (low, high) = (if min < 0.0 { -round_up(-min) } else { 0.0 }, round_up(max));
     let y = |value: f64| frame.bottom() - ((value - low) / (high - low)) as f32 * frame.height;
-    for value in [0.0, high, low].into_iter().take(if values().next().is_some() { 3 } else { 1 }) {
+    let middle = (frame.height >= MIN_HEIGHT_WITH_MIDDLE && low == 0.0).then_some(high / 2.0);
+    for value in [0.0, high, low].into_iter().chain(middle).take(if values().next().is_some() { 4 } else { 1 }) {
         let pen = Pen::new(if value == 0.0 { ColorRole::Line } else { ColorRole::Faint }, 1.0);
         painter.layer.line(Point::new(frame.x, y(value)), Point::new(frame.right(), y(value)), pen);
         // The lower labels keep clear of the time axis, and the top one of the header.
@@ -153,6 +172,47 @@ pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, bands: &[Band],
                 false => painter.rect(Rect::centered_at(*at, 3.5, 3.5), 1.75, Some(color), None),
             }
         }
+    }
+    let frame = PlotFrame { area: frame, times: (plot.from, plot.to), values: (low, high) };
+    draw_marks(painter, plot, &panel.marks, &frame);
+    Some(frame)
+}
+
+/// Draws what a lesson step points out: its reference lines, the peak, and the moment that the canvas holds.
+fn draw_marks(painter: &mut PanelPainter, plot: &Plot, marks: &PlotMarks, frame: &PlotFrame) {
+    let font = Font { size: 11.5, weight: 600, ..Font::CAPTION.with_color(ColorRole::Text) };
+    let label = |painter: &mut PanelPainter, at: Point, anchors: &[Anchor], text: &str| {
+        let places = [-10.0, 10.0].into_iter().flat_map(|dy| anchors.iter().map(move |anchor| (dy, *anchor)));
+        places
+            .into_iter()
+            .any(|(dy, anchor)| painter.text(at.offset(0.0, dy, 1.0), anchor, font, frame.area.width, text))
+    };
+    if let Some(at) = marks.held_at.filter(|at| (plot.from..plot.to).contains(at)) {
+        let x = frame.point((at, 0.0)).x;
+        let ends = (Point::new(x, frame.area.y), Point::new(x, frame.area.bottom()));
+        painter.layer.line(ends.0, ends.1, Pen::new(ColorRole::Focus, 1.5));
+        let font = Font::CAPTION.with_color(ColorRole::Focus);
+        let at = ends.1.offset(0.0, -8.0, 1.0);
+        let _ = [(3.0, Anchor::Start), (-3.0, Anchor::End)]
+            .into_iter()
+            .any(|(dx, anchor)| painter.text(at.offset(dx, 0.0, 1.0), anchor, font, f32::MAX, "held here"));
+    }
+    if let Some((at, value)) = marks.peak {
+        let point = frame.point((at, value));
+        painter.layer.circle(point, 5.5, None, Some(Pen::new(ColorRole::Text, 1.75)));
+        label(
+            painter,
+            point.offset(0.0, -3.0, 1.0),
+            &[Anchor::Middle, Anchor::End, Anchor::Start],
+            &tr!("peak {}", plot.format(value)),
+        );
+    }
+    for (value, text) in &marks.lines {
+        let ends = (frame.point((plot.from, *value)), frame.point((plot.to, *value)));
+        painter.layer.line(ends.0, ends.1, Pen::new(ColorRole::Text, 1.25).dash(Dash::Dashed));
+        let text = tr!("{text}: {}", plot.format(*value));
+        let _ = label(painter, ends.0.offset(3.0, 0.0, 1.0), &[Anchor::Start], &text)
+            || label(painter, ends.1, &[Anchor::End], &text);
     }
 }
 

@@ -37,6 +37,8 @@ pub struct LinkedViews {
     charts: ChartsView,
     /// The time under the pointer in any view. All views mark it.
     hovered_time: Option<Time>,
+    /// Where the state view last plotted the latency.
+    latency_frame: Option<views::PlotFrame>,
 }
 
 impl LinkedViews {
@@ -161,10 +163,14 @@ impl LinkedViews {
         self.charts.draw(&charts, size, timeline.now(), self.hovered_time, list);
     }
 
-    pub fn draw_state(&self, panels: &[Panel], size: (f32, f32), canvas: &View, list: &mut DisplayList) {
+    pub fn draw_state(&mut self, panels: &[Panel], size: (f32, f32), canvas: &View, list: &mut DisplayList) {
         list.clear();
         let selected = state_view::selected_node(canvas.selected);
-        views::state(panels, Rect::from_size(size), selected, &mut list.live, &mut list.hits);
+        self.latency_frame = views::state(panels, Rect::from_size(size), selected, &mut list.live, &mut list.hits);
+    }
+
+    pub fn latency_frame(&self) -> Option<views::PlotFrame> {
+        self.latency_frame
     }
 
     /// Draws a view at a size in CSS pixels. `canvas` supplies the selected and hovered items. The log view is HTML and

@@ -52,6 +52,12 @@ pub enum CoordinatorWrite {
     },
 }
 
+impl CoordinatorLog {
+    pub(crate) fn has_decision(&self) -> bool {
+        !self.decided.is_empty()
+    }
+}
+
 impl Disk for CoordinatorLog {
     type Write = CoordinatorWrite;
     fn apply(&mut self, write: CoordinatorWrite) {
@@ -145,6 +151,18 @@ impl Coordinator {
             .values()
             .filter(|transaction| !matches!(transaction.phase, Phase::Notifying { .. }))
             .map(|transaction| transaction.started_at)
+    }
+    /// Returns the participants of the oldest transaction that has no decision, each with whether it has voted Yes.
+    pub(crate) fn votes(&self) -> Vec<(NodeId, bool)> {
+        let votes = |transaction: &OpenTx| {
+            let has_voted = |id: &NodeId| match &transaction.phase {
+                Phase::Voting { yes } => Some(yes.contains(id)),
+                Phase::Deciding { record } if record.commit => Some(true),
+                _ => None,
+            };
+            transaction.participants.iter().map(|id| Some((*id, has_voted(id)?))).collect()
+        };
+        self.open.values().find_map(votes).unwrap_or_default()
     }
     /// Returns whether a transaction can begin.
     pub fn ready(&self) -> bool {

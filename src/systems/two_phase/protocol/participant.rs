@@ -77,6 +77,14 @@ pub enum ParticipantWrite {
     Decided { tx: TxId, commit: bool },
 }
 
+impl ParticipantLog {
+    /// Returns the net change to all accounts by the committed transactions, and by the prepared ones.
+    pub(crate) fn changes(&self) -> (i64, i64) {
+        let prepared = self.prepared.values().flat_map(|(changes, _)| changes).map(|change| change.amount);
+        (self.changes.values().sum(), prepared.sum())
+    }
+}
+
 impl Disk for ParticipantLog {
     type Write = ParticipantWrite;
     fn apply(&mut self, write: ParticipantWrite) {
@@ -170,6 +178,10 @@ pub trait ParticipantPort: Port<Message = Message, Timer = ParticipantTimer, Wri
 impl<P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>> ParticipantPort for P {}
 
 impl Participant {
+    pub(crate) fn durable(&self) -> &ParticipantLog {
+        &self.log
+    }
+
     /// Starts or restarts from the log. Call [`Participant::start`] next.
     pub fn boot(log: &ParticipantLog, now: Time) -> Participant {
         let mut prepared = SortedMap::new();

@@ -67,11 +67,11 @@ pub fn Inspector() -> Html {
             if player.view().also.len() > 1 { <p class="several">{ lang.text(&selection_summary(&player)) }</p> }
             // A message's cause matters more than its timestamps.
             if matches!(model.target, Target::Flight(_)) {
-                <Actions entries={model.entries} />
+                <Actions entries={model.entries} target={model.target} />
                 { related }{ attributes }
             } else {
                 { attributes }
-                <Actions entries={model.entries} />
+                <Actions entries={model.entries} target={model.target} />
                 { related }
             }
             if !model.log.is_empty() {
@@ -99,12 +99,13 @@ fn selection_summary(player: &Player) -> String {
 
 #[derive(Properties, PartialEq)]
 struct ActionsProps {
+    target: Target,
     entries: Vec<MenuEntry>,
 }
 
 /// One row of common actions. The others are collapsed.
 #[component]
-fn Actions(ActionsProps { entries }: &ActionsProps) -> Html {
+fn Actions(ActionsProps { entries, target }: &ActionsProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
 
@@ -131,6 +132,7 @@ fn Actions(ActionsProps { entries }: &ActionsProps) -> Html {
     html! {
         <div class="actions">
             { for entries.iter().filter(is_common).map(button) }
+            <crate::ui::components::follow::FollowButton target={*target} />
             if entries.iter().any(|entry| !is_common(&entry)) {
                 <details class="more">
                     <summary>{ lang.text("More") }</summary>

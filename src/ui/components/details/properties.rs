@@ -101,6 +101,7 @@ fn Violation(ViolationProps { model }: &ViolationProps) -> Html {
     let index = model.which;
 
     let show = session.callback(Action::Show(index));
+    let follow = session.callback(Action::Story(crate::player::StoryAction::FollowViolation(index)));
     let copy_link = move |_| {
         if let Some((moment, display)) = session.player().share_violation(index) {
             copy.emit(link::address(&url::base(), &link::write(&moment, &display).fragment));
@@ -113,6 +114,7 @@ fn Violation(ViolationProps { model }: &ViolationProps) -> Html {
             <p>{ with_time(&model.at, &model.told) }</p>
             <p class="ways">
                 <Button text="Show" title="Jump to the violation and select the message that caused it" onclick={show} />
+                <Button text="Follow" title="Play the request that led to it hop by hop" onclick={follow} />
                 <Button text="Copy link" title="Copy a link to this violation" onclick={copy_link} />
             </p>
             if !model.evidence.is_empty() {

@@ -2,8 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, GuideAction, scenario_charts};
-use crate::ui::components::details::Chart;
+use crate::player::{Action, GuideAction};
 use crate::ui::components::dock::ViewCanvas;
 use crate::ui::components::state_view::StateView;
 use crate::ui::components::widgets::Button;
@@ -16,16 +15,20 @@ pub fn Evidence() -> Html {
     let lang = use_language();
     let session = use_session();
     let is_narrow = use_media_query(NARROW);
-    let chosen = use_state_eq(|| (0, 0));
-    let (step, panels, charts, view) = {
+    let chosen = use_state_eq(|| None);
+
+    let (step, panels, view, center) = {
         let player = session.player();
         let name = player.screen().and_then(|screen| screen.view.as_deref());
         let view = ViewKind::ALL.into_iter().find(|(.., known)| Some(*known) == name).map(|(kind, ..)| kind);
-        (player.lesson_step(), player.panel_titles(), scenario_charts(&player), view)
+        let center = player.guided_step().and_then(|step| step.story.as_ref()?.center.as_deref());
+        (player.lesson_step(), player.panel_titles(), view, center.map(|center| Some(center) == name))
     };
     let mut titles = panels.clone();
-    titles.extend(charts.iter().map(|chart| chart.title.clone()).chain(view.map(|kind| kind.title().to_owned())));
-    let only = is_narrow.then_some(if chosen.0 == step && chosen.1 < titles.len() { chosen.1 } else { 0 });
+    titles.extend(view.map(|kind| kind.title().to_owned()));
+    let first = if center == Some(true) { panels.len() } else { 0 };
+    let picked = chosen.filter(|(picked_in, index)| *picked_in == step && *index < titles.len());
+    let only = is_narrow.then_some(picked.map_or(first, |(_, index)| index));
     use_effect_with((step, only, panels.clone()), {
         let session = session.clone();
         move |(_, only, _)| session.dispatch(Action::Guide(GuideAction::OnlyPanel(*only)))
@@ -33,11 +36,11 @@ pub fn Evidence() -> Html {
     if titles.is_empty() {
         return Html::default();
     }
-    let is_shown = |index: usize| only.is_none_or(|only| only == index);
-    let choose = |index: usize| chosen.setter().to_callback().reform(move |_| (step, index));
 
+    let is_shown = |index: usize| only.is_none_or(|only| only == index);
+    let choose = |index: usize| chosen.setter().to_callback().reform(move |_| Some((step, index)));
     html! {
-        <aside class="evidence-panel" aria-label={lang.attr("Measurements")}>
+        <aside class={classes!("evidence-panel", center.map(|_| "center"))} aria-label={lang.attr("Measurements")}>
             if is_narrow && titles.len() > 1 {
                 <p class="choices">
                     for (index, title) in titles.iter().enumerate() {
@@ -45,14 +48,8 @@ pub fn Evidence() -> Html {
                     }
                 </p>
             }
-            if (0..panels.len()).any(is_shown) { <StateView class={classes!((only.is_none() && panels.len() > 1).then_some("double"))} /> }
-            for (_, model) in charts.iter().enumerate().filter(|(index, _)| is_shown(panels.len() + index)) {
-                <div class="plot">
-                    <Chart model={model.clone()} />
-                    <p class="axis" aria-hidden="true">
-                        for seconds in [model.span.0, model.span.1] { <span>{ lang.text(&format!("{} s", seconds.round() as u64)) }</span> }
-                    </p>
-                </div>
+            if (0..panels.len()).any(is_shown) {
+                <StateView class={classes!((only.is_none() && panels.len() > 1).then_some("double"))} />
             }
             if let Some(kind) = view.filter(|_| is_shown(titles.len() - 1)) {
                 <div class="linked-view">

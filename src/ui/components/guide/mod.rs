@@ -1,5 +1,6 @@
 //! The guided lesson: its header, the open step, and the evidence beside the canvas.
 
+mod causes;
 mod challenge;
 mod evidence;
 mod header;
@@ -9,12 +10,13 @@ mod summary;
 
 use yew::prelude::*;
 
-use crate::player::{Action, CompareAction, GuideAction, GuideModel, ResultModel, StepPhase};
-use crate::player::{guide, guide_parameters, parse_markup, step_comparison};
+use crate::player::{Action, CompareAction, GuideAction, GuideModel, ResultModel, StepPhase, StoryAction};
+use crate::player::{guide, guide_parameters, is_button_below, parse_markup, step_comparison};
 use crate::scenario::LessonStep;
 use crate::ui::hooks::{NARROW, use_language, use_media_query, use_session, use_session_handle};
 
 use super::widgets::{Button, Parameters, Prose};
+use causes::Causes;
 use challenge::{ActionCount, Hints};
 pub use evidence::Evidence;
 pub use header::{GuidedHeader, ModeSwitch};
@@ -41,7 +43,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
     let is_solved = model.result.as_ref().is_some_and(|result| result.is_expected);
     let is_trying = step.challenge.is_some() && !is_solved;
     let wrong_guess = model.result.as_ref().and_then(|result| Some((result, step.answers.get(result.wrong_guess?)?)));
-    let is_on_canvas = model.anchor.is_some() && !is_narrow;
+    let is_on_canvas = !is_narrow && model.anchor.is_some_and(|anchor| is_button_below(&player, anchor).is_some());
     let has_button = match model.phase {
         StepPhase::Asking => !is_on_canvas,
         StepPhase::Finished => step.is_fix() && !is_solved,
@@ -67,6 +69,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                     if let Some(result) = &model.result { <Outcome result={result.clone()} is_challenge={step.challenge.is_some()} /> }
                     if let Some((result, answer)) = wrong_guess { <WrongGuess answer={answer.clone()} result={result.clone()} /> }
                 </div>
+                if model.result.is_some() { <Causes /> }
                 if !parameters.is_empty() && (model.result.is_none() || is_trying) {
                     <div class="dials"><Parameters models={parameters} /></div>
                 }
@@ -75,6 +78,9 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                         <Button class="act" text={action.label.clone()} onclick={session.callback(Action::Guide(GuideAction::Act))} />
                     }
                     { status(step, &model, is_on_canvas, lang) }
+                    if player.can_skip() {
+                        <Button id="skip-ahead" class="aside" text="Skip to the result" onclick={session.callback(Action::Story(StoryAction::SkipToResult))} />
+                    }
                 </div>
                 if is_trying {
                     <ActionCount />

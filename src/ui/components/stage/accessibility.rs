@@ -2,6 +2,7 @@
 
 use yew::prelude::*;
 
+use crate::model::state::Card;
 use crate::player::{Action, recent_event_announcement, state_announcements};
 use crate::scene::Target;
 use crate::sim::Status;
@@ -37,6 +38,9 @@ pub fn NodeButtons() -> Html {
                 onfocus={session.callback(select)}
             >
                 { lang.text(&tr!("{}, {status}", node.name)) }
+                for phrase in player.card(id).and_then(|(card, _)| card).map(Card::describe).unwrap_or_default() {
+                    { ", " }{ lang.text(&phrase) }
+                }
             </button>
         }
     });

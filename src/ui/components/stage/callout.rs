@@ -2,32 +2,21 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, GuideAction, Player, guide, guide_tools};
+use crate::player::{Action, GuideAction, guide, guide_tools, is_button_below};
 use crate::scenario::{LessonTool, SimAction};
 use crate::scene::{Point, Target};
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{NARROW, TOOLS, use_language, use_media_query, use_session, use_stage};
 
-/// The room that a button and a row of tools need above a node, in canvas pixels. Without it, they go below the node.
-const BUTTON_ROOM: f32 = 62.0;
+/// The room that a row of tools needs above a node, in canvas pixels. Without it, they go below the node.
 const TOOLS_ROOM: f32 = 100.0;
 
 fn position_style(at: Point, radius: f32) -> String {
     format!("--x: {}px; --y: {}px; --radius: {}px", at.x as i32, at.y as i32, radius as i32)
 }
 
-/// Returns whether a button directly above (`side` −1) or below (1) a node would cover another node.
-fn covers_node(player: &Player, (at, radius): (Point, f32), side: f32) -> bool {
-    const HALF_SIZE: (f32, f32) = (70.0, 20.0);
-    let middle = Point::new(at.x, at.y + side * (radius + BUTTON_ROOM - HALF_SIZE.1));
-    player.timeline().run().world.nodes().filter_map(|(id, _)| player.node_position(id)).any(|other| {
-        other != at
-            && (other.x - middle.x).abs() < HALF_SIZE.0 + radius
-            && (other.y - middle.y).abs() < HALF_SIZE.1 + radius
-    })
-}
-
-/// A ring around the node that the step acts on, and the step's button. On a narrow screen the button is in the panel.
+/// A ring around the node that the step acts on, and the step's button. The button is in the panel on a narrow
+/// screen, and if it would cover a node or a link.
 #[component]
 pub fn Callout() -> Html {
     let session = use_session();
@@ -39,14 +28,14 @@ pub fn Callout() -> Html {
     let action = player.guided_step().and_then(|step| step.action.as_ref());
     let circle = anchor.and_then(|id| player.node_position(id).zip(player.node_radius(id)));
     let (Some((at, radius)), Some(action)) = (circle, action) else { return Html::default() };
-    let covers = |side| covers_node(&player, (at, radius), side);
-    let has_room_below = at.y + radius + BUTTON_ROOM + 12.0 < player.view().height;
-    let is_below = at.y < radius + BUTTON_ROOM || has_room_below && covers(-1.0) && !covers(1.0);
-
+    let is_below = anchor.and_then(|id| is_button_below(&player, id));
+    let card =
+        anchor.and_then(|id| player.card(id)).map(|(_, half_size)| format!("; --half-width: {}px", half_size.x as i32));
+    let class = classes!("callout", (is_below == Some(true)).then_some("below"), card.is_some().then_some("card"));
     html! {
-        <div class={classes!("callout", is_below.then_some("below"))} ~style={position_style(at, radius)}>
+        <div {class} ~style={position_style(at, radius) + &card.unwrap_or_default()}>
             <i />
-            if !is_narrow {
+            if !is_narrow && is_below.is_some() {
                 <Button class="act" text={action.label.clone()} onclick={session.callback(Action::Guide(GuideAction::Act))} />
             }
         </div>

@@ -4,6 +4,7 @@ use yew::prelude::*;
 
 use crate::player::{Action, menu};
 use crate::scene::Target;
+use crate::ui::components::follow::FollowButton;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_language, use_session, use_stage};
 
@@ -34,6 +35,7 @@ pub fn QuickActions() -> Html {
                     onclick={session.callback(entry.action_or_notice())}
                 />
             }
+            <FollowButton {target} />
             <Button text="×" label="Close" onclick={session.callback(Action::Select(None))} />
         </div>
     }

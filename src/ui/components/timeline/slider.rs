@@ -25,7 +25,7 @@ pub fn TimeSlider() -> Html {
     let slider = use_node_ref();
     let player = session.player();
     let timeline = player.timeline();
-    let (now, length) = (timeline.now(), player.time_bar().end);
+    let (now, length) = (player.shown_timeline().now(), player.time_bar().end);
     let scale = Scale { start: player.time_bar().start, end: length };
 
     let marker = |class: &'static str, time: Time, description: &str| {

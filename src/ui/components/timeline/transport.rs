@@ -2,11 +2,14 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, StopKind};
+use crate::player::{Action, StopKind, StoryAction};
 use crate::sim::{PlainNumber, format_time};
 use crate::ui::components::dock::ViewToggles;
 use crate::ui::components::widgets::{Button, Select, options};
 use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session, use_session_handle};
+
+/// The entry of the speed picker that lets the speed follow the story.
+const AUTO_SPEED: f64 = 0.0;
 
 #[derive(Properties, PartialEq)]
 pub struct TransportProps {
@@ -21,7 +24,7 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
     let player = session.player();
     let timeline = player.timeline();
     let can_step = !compact || player.is_coding();
-    let (play_symbol, play_label) = if player.playing() { ("❚❚", "Pause") } else { ("▶", "Play") };
+    let (play_symbol, play_label) = if player.is_in_motion() { ("❚❚", "Pause") } else { ("▶", "Play") };
 
     html! {
         <div class="transport">
@@ -65,8 +68,20 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                     onclick={session.callback(Action::StepOn)}
                 />
             }
-            <span id="clock" class="clock">{ format_time(timeline.now()) }{ lang.text(" s") }</span>
-            if !player.is_guided() || player.lesson_step() > 0 { <SpeedPicker speeds={player.speeds()} current={player.speed()} /> }
+            <span id="clock" class="clock">{ format_time(player.shown_timeline().now()) }{ lang.text(" s") }</span>
+            if player.has_auto_speed() || player.is_following() || player.is_held() {
+                <span id="pace" class="pace">{ lang.text(&player.pace_note().unwrap_or_default()) }</span>
+            }
+            if player.is_following() {
+                <Button text="↺" label="Watch it again" title="Watch it again" onclick={session.callback(Action::Story(StoryAction::WatchAgain))} />
+                <Button id="stop-following" text="Stop following" onclick={session.callback(Action::Story(StoryAction::StopFollowing))} />
+            }
+            if (!player.is_guided() || player.lesson_step() > 0) && !player.is_following() {
+                <SpeedPicker
+                    speeds={player.can_tell_story().then_some(AUTO_SPEED).into_iter().chain(player.speeds()).collect::<Vec<_>>()}
+                    current={if player.has_auto_speed() { AUTO_SPEED } else { player.speed() }}
+                />
+            }
             if !compact {
                 <JumpControls stop={player.jump_target()} />
                 <Button
@@ -105,6 +120,7 @@ fn SpeedPicker(SpeedPickerProps { speeds, current }: &SpeedPickerProps) -> Html 
     let lang = use_language();
     let session = use_session_handle();
     let label = |speed: f64| match speed {
+        AUTO_SPEED => "Auto".to_owned(),
         ..1.0 if ((1.0 / speed).round() * speed - 1.0).abs() < 0.02 => format!("1/{}×", (1.0 / speed).round() as u64),
         _ => format!("{}×", PlainNumber(speed)),
     };
@@ -116,7 +132,10 @@ fn SpeedPicker(SpeedPickerProps { speeds, current }: &SpeedPickerProps) -> Html 
                 id="speed"
                 options={options(speeds.iter().map(|speed| (*speed, label(*speed))))}
                 value={*current}
-                onchange={session.callback_with(Action::Speed)}
+                onchange={session.callback_with(|speed| match speed {
+                    AUTO_SPEED => Action::Story(StoryAction::AutoSpeed),
+                    _ => Action::Speed(speed),
+                })}
             />
         </label>
     }

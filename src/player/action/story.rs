@@ -1,0 +1,24 @@
+//! Actions on the story that playback tells.
+
+use crate::scene::Target;
+use crate::sim::{Micros, Time};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum StoryAction {
+    /// Lets the speed follow the story, until a speed is chosen.
+    AutoSpeed,
+    /// Follows the request of a message, or the next one of a node.
+    Follow(Target),
+    /// Shows a notice that offers [`StoryAction::FollowLatency`].
+    OfferLatency(Time, Micros),
+    /// Follows the request that ended at about this time with about this latency.
+    FollowLatency(Time, Micros),
+    /// Follows the request that led to the violation with this index.
+    FollowViolation(usize),
+    StopFollowing,
+    /// Plays the followed request, or the events that led to a step's result, again.
+    WatchAgain,
+    /// Goes to the result of the running experiment.
+    SkipToResult,
+}

@@ -1,0 +1,124 @@
+//! Draws a moment of a story on the canvas: its cards, followed messages, flows and footer.
+
+use crate::model::Message;
+use crate::model::state::{self, Card, Subject, message_label};
+use crate::player::queries::narration::{Shot, narrate, streams};
+use crate::player::queries::state_view;
+use crate::scene::{self, CardGroups, DisplayList, Narration, footer_height};
+use crate::sim::{InFlightMessage, Time};
+use crate::timeline::Timeline;
+use crate::views;
+
+use super::Viewport;
+
+/// With more shapes than this, flows would fill the canvas, so every message stays a dot.
+const MAX_SHAPES_WITH_FLOWS: usize = 64;
+
+/// What the canvas shows of a step or a followed request, besides the run.
+#[derive(Clone, Default)]
+pub(super) struct Staging {
+    /// The ID of the subject or the panel that the cards hold.
+    source: Option<String>,
+    subject: Option<&'static Subject>,
+    cards: Vec<Card>,
+    has_captions: bool,
+    has_path: bool,
+    /// The part of the bottom margin that overlays cover, in pixels. The footer is above it.
+    pub covered: f32,
+}
+
+impl Viewport {
+    /// Sets what the cards hold, and whether the footer has room for captions and for the path of a request.
+    pub fn set_story(&mut self, cards: Option<String>, has_captions: bool, has_path: bool, timeline: &Timeline) {
+        if cards != self.staging.source {
+            let has_kind = |kind: &'static str| timeline.document().groups.iter().any(|group| group.kind == kind);
+            self.staging.subject = state::subjects(&has_kind).find(|subject| Some(subject.id) == cards.as_deref());
+            self.staging.source = cards;
+            self.layout.set_card_groups(CardGroups::default());
+        }
+        self.staging.has_captions = has_captions || has_path;
+        self.staging.has_path = has_path;
+        self.sync_cards(timeline);
+    }
+
+    /// Reads what the cards hold. They only ever grow, so that the nodes stay where they are.
+    pub fn sync_cards(&mut self, timeline: &Timeline) {
+        let Some(source) = &self.staging.source else { return self.staging.cards.clear() };
+        let world = &timeline.run().world;
+        self.staging.cards = state::cards(&state_view::scope(timeline, None).without(&self.focus.hidden), source);
+        let mut groups = self.layout.card_groups().clone();
+        for card in &self.staging.cards {
+            let is_stack = |group: &u32| self.focus.stacks(*group) && world.members(*group as usize).len() > 1;
+            let Some(group) =
+                world.group_index(card.node).filter(|group| !is_stack(group) && !self.focus.hides(*group))
+            else {
+                continue;
+            };
+            groups.templates.extend((!groups.templates.contains(&group)).then_some(group));
+            groups.height = groups.height.max(views::card_height(card));
+        }
+        if groups != *self.layout.card_groups() {
+            self.layout.set_card_groups(groups);
+        }
+    }
+
+    pub fn subject(&self) -> Option<&'static Subject> {
+        self.staging.subject
+    }
+
+    #[cfg(not(target_arch = "wasm32"))]
+    pub fn has_card_contents(&self) -> bool {
+        !self.layout.card_groups().templates.is_empty()
+    }
+
+    /// Returns whether there is room for the step's cards.
+    pub fn has_cards(&self) -> bool {
+        self.layout.has_cards()
+    }
+
+    /// Returns what a node holds, and half the size of its card in pixels, if it is drawn as one.
+    #[cfg(target_arch = "wasm32")]
+    pub fn card(&self, id: crate::sim::NodeId, timeline: &Timeline) -> Option<(Option<&Card>, scene::Point)> {
+        let half_size = self.layout.card_half_size(timeline.run().world.group_index(id)?)?;
+        Some((self.staging.cards.iter().find(|card| card.node == id), half_size))
+    }
+
+    /// Returns the templates of the groups that are hidden, and of those that are drawn as one shape.
+    pub fn undrawn_groups(&self) -> (Vec<u32>, Vec<u32>) {
+        let hidden = (0..self.template_count).filter(|template| !self.view.draws(*template));
+        (hidden.collect(), self.layout.focus().stacked.clone())
+    }
+
+    pub(super) fn footer_height(&self) -> f32 {
+        let height = footer_height((self.view.width, self.view.height), self.staging.has_path);
+        if self.staging.has_captions { height } else { 0.0 }
+    }
+
+    pub(super) fn build(&self, timeline: &Timeline, shot: &Shot, list: &mut DisplayList) {
+        let world = &timeline.run().world;
+        let seconds_until = |at: Time| -shot.age(at);
+        let scope = state_view::scope(timeline, None);
+        let labeler = |flight: &InFlightMessage<Message>| {
+            let ends = [flight.from, flight.to];
+            let words = self.staging.subject.and_then(|subject| (subject.message)(&scope, ends, &flight.message));
+            words.unwrap_or_else(|| message_label(world, ends, &flight.message))
+        };
+        let mut narration = Narration { labeler: Some(&labeler), ..narrate(world, shot, self.footer_height()) };
+        let mut shapes =
+            world.nodes().filter(|(id, node)| self.layout.anchor(*id) == *id && self.view.draws(node.template));
+        if shapes.nth(MAX_SHAPES_WITH_FLOWS).is_none() && !shot.is_paused {
+            narration.seconds_until = Some(&seconds_until);
+            narration.streams = streams(timeline, shot, &self.layout);
+        }
+        scene::build_narrated(world, &self.view, &self.layout, &narration, list);
+        for frame in &list.cards {
+            views::draw_card(frame, self.staging.cards.iter().find(|card| card.node == frame.node), &mut list.live);
+        }
+    }
+
+    /// Returns whether a box in pixels is on the canvas, and covers no node and no link.
+    #[cfg(any(target_arch = "wasm32", test))]
+    pub fn is_clear(&self, min: scene::Point, max: scene::Point, timeline: &Timeline) -> bool {
+        scene::is_clear(&timeline.run().world, &self.view, &self.layout, min, max)
+    }
+}

@@ -1,0 +1,168 @@
+//! Turns a moment of a story into what the canvas adds to its frame.
+
+use crate::model::state::format_duration;
+use crate::model::{MessageRole, World};
+use crate::scene::{
+    ColorRole, FAMILIES, Followed, Footer, Layout, MIN_DOT_SECONDS, Narration, Pin, Stream, is_reply, progress,
+    reading_seconds,
+};
+use crate::sim::{CompactSort, Micros, NodeId, SortedMap, Time};
+use crate::story::{Caption, Pace, Place, Spent, Story};
+use crate::timeline::Timeline;
+
+use super::result::Proof;
+
+/// How long a node is highlighted after a change, in seconds.
+const CHANGE_SECONDS: f64 = 0.7;
+/// How long a caption stays after it has been read, unless others replace it.
+const CAPTION_LINGER_SECONDS: f64 = 2.5;
+/// A fast message adds to its flow gradually, and is forgotten after this long, in seconds.
+const STREAM_RISE_SECONDS: f64 = 0.25;
+const STREAM_SECONDS: f64 = 1.5;
+/// What a heartbeat adds, relative to other messages.
+const HEARTBEAT_WEIGHT: f32 = 0.3;
+/// The number of the strongest flows that are drawn.
+const MAX_STREAMS: usize = 160;
+
+/// A moment of playback.
+#[derive(Clone, Copy)]
+pub struct Shot<'a> {
+    pub pace: &'a Pace,
+    /// The seconds of playback, by that pace.
+    pub clock: f64,
+    pub story: Option<&'a Story>,
+    /// What the result points out, if the picture is held at its evidence.
+    pub proof: Option<&'a Proof>,
+    pub is_replay: bool,
+    pub is_paused: bool,
+}
+
+impl<'a> Shot<'a> {
+    /// Returns the cursor of a run that plays at a constant pace.
+    pub fn plain(pace: &'a Pace, timeline: &Timeline, is_paused: bool) -> Shot<'a> {
+        Shot { pace, clock: pace.seconds_at(timeline.now()), story: None, proof: None, is_replay: false, is_paused }
+    }
+
+    /// Returns how many seconds ago playback passed a time.
+    pub fn age(&self, at: Time) -> f64 {
+        self.clock - self.pace.seconds_at(at)
+    }
+}
+
+/// Returns everything but the flows and the functions, which depend on the layout.
+pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narration<'a> {
+    let footer = Footer { height: footer_height, ..Footer::default() };
+    let mut narration = Narration { clock: shot.clock, footer, ..Narration::default() };
+    let Some(story) = shot.story else { return narration };
+    let now = world.now();
+    if let Some(proof) = shot.proof {
+        narration.is_told = true;
+        narration.pins = story.evidence().flat_map(pins).collect();
+        narration.marked.clone_from(&proof.marked);
+        narration.footer.readouts.clone_from(&proof.readouts);
+        let last = story.evidence().last();
+        narration.footer.captions.extend(last.map(|caption| (caption.number, &*caption.text, caption.is_fault)));
+        return narration;
+    }
+    let present = story.hops.iter().filter(|hop| hop.sent <= now && now < hop.handled);
+    narration.followed.extend(present.map(|hop| Followed {
+        record: hop.record,
+        from: hop.from,
+        to: hop.to,
+        message: &hop.message,
+        label: &hop.label,
+        progress: world.flight(hop.record).map_or(1.0, |flight| progress(now, flight.sent, flight.due)),
+        seconds_left: -shot.age(hop.handled),
+    }));
+    narration.is_told = !shot.is_paused || !narration.followed.is_empty();
+    for (at, node) in story.changes.iter().filter(|(at, _)| *at <= now) {
+        let age = (shot.age(*at) / CHANGE_SECONDS) as f32;
+        narration.changes.extend((age < 1.0).then_some((*node, age.max(0.0))));
+    }
+    for wait in story.waits.iter().filter(|wait| wait.set <= now && now < wait.fired) {
+        let seconds = shot.pace.seconds_between(wait.set.max(story.from), wait.fired);
+        let name = if seconds >= reading_seconds(wait.name) { wait.name } else { "" };
+        if narration.waits.iter().all(|(node, ..)| *node != wait.node) {
+            narration.waits.push((wait.node, name, 1.0 - progress(now, wait.set, wait.fired)));
+        }
+    }
+    let begun = &story.captions[..story.captions.partition_point(|caption| caption.at <= now)];
+    // What happened before the action is told only by a replay.
+    let is_current = |caption: &&Caption| {
+        let is_lingering = shot.age(caption.at) < reading_seconds(&caption.text) + CAPTION_LINGER_SECONDS;
+        (is_lingering || story.path.is_some()) && (caption.at >= story.from || shot.is_replay)
+    };
+    let latest = begun[begun.len().saturating_sub(2)..].iter().filter(is_current);
+    narration.footer.captions.extend(latest.map(|caption| (caption.number, &*caption.text, caption.is_fault)));
+    story.path.iter().for_each(|(start, parts)| add_path(&mut narration.footer, *start, parts, now));
+    narration
+}
+
+fn pins(caption: &Caption) -> impl Iterator<Item = Pin<'_>> {
+    (0..).zip(&caption.places).map(|(index, place)| {
+        let (from, to) = match *place {
+            Place::Node(node) => (node, None),
+            Place::Hop(from, to) | Place::Link(from, to) => (from, Some(to)),
+        };
+        let label = if index == 0 { &caption.label } else { "" };
+        let is_hop = matches!(place, Place::Hop(..));
+        Pin { number: caption.number.unwrap_or_default(), from, to, is_hop, is_fault: caption.is_fault, label }
+    })
+}
+
+/// The kinds of time that a request spends, with their colors.
+const SPENT: [(Spent, ColorRole); 6] = [
+    (Spent::Network, ColorRole::Series(0)),
+    (Spent::Queue, ColorRole::Series(1)),
+    (Spent::Service, ColorRole::Series(2)),
+    (Spent::Disk, ColorRole::Series(3)),
+    (Spent::Timeout, ColorRole::Warn),
+    (Spent::Retry, ColorRole::Series(4)),
+];
+
+/// Adds where a request's time has gone up to `now`.
+fn add_path(footer: &mut Footer, start: Time, parts: &[(Spent, Time)], now: Time) {
+    let whole = parts.last().map_or(1, |(_, end)| end.since(start).0.max(1));
+    let starts = [start].into_iter().chain(parts.iter().map(|(_, until)| *until));
+    let elapsed: Vec<(Spent, Micros)> =
+        starts.zip(parts).map(|(from, (spent, to))| (*spent, now.min(*to).since(from))).collect();
+    let color = |spent: Spent| SPENT[spent as usize].1;
+    let begun = elapsed.iter().filter(|(_, length)| length.0 > 0);
+    footer.path = begun.map(|(spent, length)| (length.0 as f32 / whole as f32, color(*spent))).collect();
+    for (kind, color) in SPENT.into_iter().filter(|(kind, _)| parts.iter().any(|(spent, _)| spent == kind)) {
+        let total = elapsed.iter().filter(|(spent, _)| *spent == kind).map(|(_, length)| length.0).sum();
+        footer.totals.push((kind.describe(&format_duration(Micros(total))), color));
+    }
+}
+
+/// Measures the recent messages that are too fast for a dot, for each pair of shapes.
+pub fn streams(timeline: &Timeline, shot: &Shot, layout: &Layout) -> Vec<Stream> {
+    /// The weight of each family, and that of the replies.
+    type Weights = ([f32; FAMILIES.len()], f32);
+    let mut links: SortedMap<(NodeId, NodeId), Weights> = SortedMap::new();
+    for record in timeline.log().since(shot.pace.time_at(shot.clock - STREAM_SECONDS)) {
+        let Some((to, message, due)) = record.what.as_send() else { continue };
+        let age = shot.age(record.at);
+        if age - shot.age(due) >= MIN_DOT_SECONDS {
+            continue;
+        }
+        let fading = (STREAM_SECONDS - age) / (STREAM_SECONDS - STREAM_RISE_SECONDS);
+        let importance = if message.form() == MessageRole::Beat { HEARTBEAT_WEIGHT } else { 1.0 };
+        let weight = importance * fading.min(age / STREAM_RISE_SECONDS).max(0.0) as f32;
+        let (families, replies) = links.or_default((layout.anchor(record.node), layout.anchor(to)));
+        families[message.family() as usize] += weight;
+        *replies += if is_reply(message) { weight } else { 0.0 };
+    }
+    let stream = |(&(from, to), (families, replies)): (&(NodeId, NodeId), &Weights)| {
+        let total: f32 = families.iter().sum();
+        let dominant = (0..FAMILIES.len()).max_by(|a, b| families[*a].total_cmp(&families[*b])).unwrap_or(0);
+        let rate = total / (STREAM_SECONDS as f32 * 0.5);
+        Stream { from, to, family: FAMILIES[dominant], is_reply: *replies > total * 0.75, rate }
+    };
+    let mut streams: Vec<Stream> = links.iter().map(stream).collect();
+    if streams.len() > MAX_STREAMS {
+        streams.compact_sort_by(|a, b| b.rate.total_cmp(&a.rate));
+        streams.truncate(MAX_STREAMS);
+    }
+    streams
+}

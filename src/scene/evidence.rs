@@ -1,0 +1,103 @@
+//! Marks what a story is about: the nodes that change or wait, and the numbered events that led to a result.
+
+use crate::sim::NodeId;
+
+use super::context::Scene;
+use super::display_list::DisplayList;
+use super::geometry::{BoundingBox, Path, Point};
+use super::layer::{Item, Layer, Pen, Text};
+use super::narration::Pin;
+use super::placer::TextPlacer;
+use super::theme::ColorRole;
+
+pub(super) const PIN_RADIUS: f32 = 9.5;
+/// How far to the right of its link the arrow of a message runs, in pixels.
+const ARROW_OFFSET: f32 = 6.0;
+
+pub(super) fn pin_color(is_fault: bool) -> ColorRole {
+    if is_fault { ColorRole::WarnText } else { ColorRole::Focus }
+}
+
+pub(super) fn draw_number(layer: &mut Layer, at: Point, radius: f32, number: usize, is_fault: bool) {
+    layer.circle(at, radius, Some(pin_color(is_fault)), Some(Pen::new(ColorRole::Paper, 1.0)));
+    let digits = Text::label(Point::new(at.x, at.y + radius * 0.44), number.to_string(), ColorRole::Paper);
+    layer.texts.push(Text { size: radius * 1.25, weight: 600, halo: false, ..digits });
+}
+
+pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
+    let narration = scene.narration;
+    for (id, age) in &narration.changes {
+        // A few steps of opacity keep an animated SVG small.
+        let alpha = 210 - 60 * (age * 3.0) as u8;
+        scene.draw_outline(&mut list.live, *id, 4.0, Pen::new(ColorRole::Focus, 3.5).alpha(alpha));
+    }
+    for id in &narration.marked {
+        scene.draw_outline(&mut list.live, *id, 4.5, Pen::new(ColorRole::Focus, 2.5));
+    }
+    for (id, name, left) in &narration.waits {
+        draw_wait(scene, placer, &mut list.live, *id, (name, *left));
+    }
+    let mut taken: Vec<Point> = Vec::new();
+    let mut labels = Vec::new();
+    for pin in &narration.pins {
+        let Some(at) = draw_pin(scene, list, pin, &taken) else { continue };
+        taken.push(at);
+        let BoundingBox { min, max } = BoundingBox::around(at, PIN_RADIUS);
+        placer.reserve(min, max);
+        labels.push(Text { size: 11.5, weight: 600, ..Text::label(at, pin.label, pin_color(pin.is_fault)) });
+    }
+    for label in labels.iter().filter(|label| !label.text.is_empty()) {
+        placer.place_near(&mut list.live, PIN_RADIUS + 3.0, label);
+    }
+}
+
+/// Draws a timer that runs down at a node's top right corner, with its name.
+fn draw_wait(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: NodeId, (name, left): (&str, f32)) {
+    const RADIUS: f32 = 8.0;
+    let Some(at) = corner(scene, id, 1.0) else { return };
+    layer.circle(at, RADIUS + 2.0, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Warn, 1.25)));
+    layer.items.push(Item::Arc { at, radius: RADIUS * 0.6, turn: left, pen: Pen::new(ColorRole::Warn, RADIUS * 0.55) });
+    placer.place_near(layer, RADIUS + 5.0, &Text { weight: 600, ..Text::label(at, name, ColorRole::WarnText) });
+}
+
+/// Returns the top right (`side` 1) or top left (−1) corner of a node.
+fn corner(scene: &Scene, id: NodeId, side: f32) -> Option<Point> {
+    let sprite = scene.sprite(id)?;
+    let (w, h) = scene.half_size(sprite);
+    let reach = if sprite.card.is_some() { 1.0 } else { 0.95 };
+    Some(sprite.at.offset(side * w, -h - 2.0, reach))
+}
+
+/// Draws a pin clear of those that are `taken`, and returns its center.
+fn draw_pin(scene: &Scene, list: &mut DisplayList, pin: &Pin, taken: &[Point]) -> Option<Point> {
+    let is_free = |at: &Point| taken.iter().all(|other| other.distance(*at) > 2.0 * PIN_RADIUS);
+    let at = match pin.to.and_then(|to| scene.path(pin.from, to)) {
+        Some(path) => {
+            let (_, dx, dy) = path.at(0.5);
+            let lane = |at: Point| at.offset(-dy, dx, if pin.is_hop { ARROW_OFFSET } else { 0.0 });
+            let path = Path { from: lane(path.from), control: lane(path.control), to: lane(path.to), ..path };
+            if pin.is_hop {
+                draw_arrow(&mut list.live, &path, pin_color(pin.is_fault), pin.is_fault);
+            }
+            let places = [0.36, 0.62, 0.18, 0.8].map(|t| path.at(t).0.offset(-dy, dx, 3.0));
+            places.into_iter().find(is_free).unwrap_or(places[0].offset(-dy, dx, 2.0 * PIN_RADIUS))
+        }
+        None => {
+            let first = corner(scene, pin.from, 1.0)?;
+            (0..8u8).map(|step| first.offset(-2.1, 0.0, PIN_RADIUS * f32::from(step))).find(is_free)?
+        }
+    };
+    draw_number(&mut list.over, at, PIN_RADIUS, pin.number, pin.is_fault);
+    Some(at)
+}
+
+/// Draws the way of a message. That of a lost one ends in a cross.
+fn draw_arrow(layer: &mut Layer, path: &Path, color: ColorRole, is_lost: bool) {
+    let (tip, dx, dy) = path.at(if is_lost { 0.85 } else { 1.0 });
+    layer.path(&path.split(if is_lost { 0.85 } else { 0.98 }).0, Pen::new(color, 2.0));
+    if is_lost {
+        return layer.cross(tip, 5.0, Pen::new(color, 2.5));
+    }
+    let base = tip.offset(dx, dy, -10.0);
+    layer.polygon([tip, base.offset(-dy, dx, 4.5), base.offset(dy, -dx, 4.5)], Some(color), None);
+}

@@ -1,0 +1,114 @@
+//! The size of the cards that nodes are drawn as. It is the largest at which their links still show messages.
+
+use crate::scene::fit::{fit, glyph_scale};
+use crate::scene::geometry::Point;
+use crate::scene::view::View;
+
+use super::Layout;
+
+/// The widths that are tried, and the lowest card, in pixels.
+const WIDTHS: [f32; 7] = [230.0, 200.0, 172.0, 148.0, 128.0, 110.0, 92.0];
+const MIN_HEIGHT: f32 = 44.0;
+/// The shares of the preferred height that are tried.
+const HEIGHT_SHARES: [f32; 6] = [1.0, 0.85, 0.72, 0.6, 0.48, 0.36];
+/// The gap between shapes in different rows or columns, as a share of the canvas, and its limits in pixels.
+const LINK_SHARE: f32 = 0.15;
+const LINK_LENGTHS: (f32, f32) = (26.0, 120.0);
+/// The gap between neighbors that have no link.
+const NEIGHBOR_GAP: f32 = 10.0;
+/// More shapes than this leave no room for cards.
+const MAX_SHAPES: usize = 24;
+
+/// The groups that are drawn as cards, if there is room.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct CardGroups {
+    pub templates: Vec<u32>,
+    /// The height that their contents need, in pixels.
+    pub height: f32,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cards {
+    groups: CardGroups,
+    /// Half the width and the height, or `None` if there is no room.
+    half_size: Option<Point>,
+    /// The layout's key and the uncovered size of the canvas for which the size was chosen.
+    chosen_for: Option<(u64, f32, f32)>,
+}
+
+impl Layout {
+    /// Returns half the width and the height of the cards of a group, in pixels, if it is drawn as cards.
+    pub(crate) fn card_half_size(&self, template: u32) -> Option<Point> {
+        self.cards.half_size.filter(|_| self.cards.groups.templates.contains(&template))
+    }
+
+    pub(crate) fn has_cards(&self) -> bool {
+        self.cards.half_size.is_some()
+    }
+
+    pub(crate) fn card_groups(&self) -> &CardGroups {
+        &self.cards.groups
+    }
+
+    pub(crate) fn set_card_groups(&mut self, groups: CardGroups) {
+        self.cards = Cards { groups, ..Cards::default() };
+    }
+
+    /// Chooses the size of the cards for a canvas. Call it after [`Layout::update`].
+    pub(crate) fn size_cards(&mut self, view: &View) {
+        let room = Point::new(view.width, view.height - view.insets.top - view.insets.bottom);
+        if self.cards.chosen_for.replace((self.key, room.x, room.y)) == Some((self.key, room.x, room.y)) {
+            return;
+        }
+        let is_possible = !self.cards.groups.templates.is_empty() && (1..=MAX_SHAPES).contains(&self.footprints.len());
+        let preferred = self.cards.groups.height;
+        let mut best: Option<Point> = None;
+        for width in WIDTHS.into_iter().filter(|_| is_possible) {
+            let heights = HEIGHT_SHARES.into_iter().map(|share| (preferred * share).max(MIN_HEIGHT));
+            let fitting = heights.map(|height| Point::new(width * 0.5, height * 0.5)).find(|half| {
+                self.cards.half_size = Some(*half);
+                self.has_room_for_cards(view, room)
+            });
+            // A card that loses lines says less than one that is narrow.
+            let merit = |half: &Point| half.x * half.y * half.y;
+            best = best.into_iter().chain(fitting).max_by(|a, b| merit(a).total_cmp(&merit(b)));
+        }
+        self.cards.half_size = best;
+    }
+
+    fn has_room_for_cards(&self, view: &View, room: Point) -> bool {
+        let (camera, stretch) = fit(view, self);
+        let fitted = View { width: view.width, height: view.height, camera, stretch, ..View::default() };
+        let glyph = glyph_scale(self, camera.zoom, fitted.scale());
+        let link = |length: f32| (length * LINK_SHARE).clamp(LINK_LENGTHS.0, LINK_LENGTHS.1);
+        let shapes = self.footprints.iter().map(|footprint| {
+            let card = footprint.template.and_then(|template| self.card_half_size(template));
+            let round = Point::new(footprint.radius * glyph, footprint.radius * glyph);
+            (footprint, fitted.to_screen(footprint.at), card.unwrap_or(round), card.is_some())
+        });
+        let shapes: Vec<_> = shapes.collect();
+        shapes.iter().enumerate().filter(|(_, shape)| shape.3).all(|(index, (own, at, half, _))| {
+            let is_inside = at.x >= half.x
+                && at.x + half.x <= view.width
+                && at.y - half.y >= view.insets.top
+                && at.y + half.y <= view.height - view.insets.bottom;
+            let mut others = shapes.iter().enumerate().filter(|(other, _)| *other != index);
+            is_inside
+                && others.all(|(_, (other, other_at, other_half, _))| {
+                    let is_linked = own.template != other.template || own.has_peers;
+                    let gap = if is_linked {
+                        Point::new(link(room.x), link(room.y) * 0.7)
+                    } else {
+                        Point::new(NEIGHBOR_GAP, NEIGHBOR_GAP)
+                    };
+                    let apart = Point::new(
+                        (at.x - other_at.x).abs() - half.x - other_half.x,
+                        (at.y - other_at.y).abs() - half.y - other_half.y,
+                    );
+                    // Many peers also talk across the middle, where there is more room.
+                    let share = if shapes.len() > 4 { 0.5 } else { 1.0 };
+                    apart.x >= (gap.x * share).max(NEIGHBOR_GAP) || apart.y >= (gap.y * share).max(NEIGHBOR_GAP)
+                })
+        })
+    }
+}

@@ -1,0 +1,93 @@
+//! What playback adds to a frame: the followed messages, the flows that stand for fast ones, and the evidence.
+
+use crate::model::{Family, Message};
+use crate::sim::{InFlightMessage, NodeId, RecordId, Time};
+
+use super::text::text_width;
+use super::theme::ColorRole;
+
+/// A message that crosses its link in less playback time than this, in seconds, is part of a flow and has no dot.
+pub(crate) const MIN_DOT_SECONDS: f64 = 0.35;
+
+/// Returns how long a text must stay on the screen, in seconds. A Chinese character counts as about two letters.
+pub(crate) fn reading_seconds(text: &str) -> f64 {
+    const MIN_SECONDS: f64 = 0.7;
+    const NOTICING_SECONDS: f64 = 0.4;
+    const SECONDS_PER_EM: f64 = 0.05;
+    (NOTICING_SECONDS + SECONDS_PER_EM * f64::from(text_width(text, 1.0))).max(MIN_SECONDS)
+}
+
+/// Returns the text of a message in flight.
+pub(crate) type Labeler<'a> = &'a dyn Fn(&InFlightMessage<Message>) -> String;
+
+#[derive(Default)]
+pub(crate) struct Narration<'a> {
+    /// Returns how many seconds from now playback reaches a time. Without it, every message is a dot.
+    pub seconds_until: Option<&'a dyn Fn(Time) -> f64>,
+    /// The seconds of playback, which move the beads of flows.
+    pub clock: f64,
+    /// Replaces the messages' own labels.
+    pub labeler: Option<Labeler<'a>>,
+    /// Whether a story decides which messages are labeled. The others are then a quiet background.
+    pub is_told: bool,
+    pub followed: Vec<Followed<'a>>,
+    pub streams: Vec<Stream>,
+    /// The nodes that a followed message or an event has just changed, with the age of the change from 0 to 1.
+    pub changes: Vec<(NodeId, f32)>,
+    /// The nodes that wait for a timer, with its name and the share of its time that is left.
+    pub waits: Vec<(NodeId, &'static str, f32)>,
+    pub pins: Vec<Pin<'a>>,
+    /// The nodes that a result is about.
+    pub marked: Vec<NodeId>,
+    pub footer: Footer<'a>,
+}
+
+/// A followed message that is in flight, or waits at its receiver.
+pub(crate) struct Followed<'a> {
+    pub record: RecordId,
+    pub from: NodeId,
+    pub to: NodeId,
+    pub message: &'a Message,
+    pub label: &'a str,
+    /// How far it has come, from 0 to 1.
+    pub progress: f32,
+    /// The seconds of playback until it is gone.
+    pub seconds_left: f64,
+}
+
+/// The recent messages on one link that were too fast to see.
+pub(crate) struct Stream {
+    pub from: NodeId,
+    pub to: NodeId,
+    pub family: Family,
+    pub is_reply: bool,
+    /// About the number of messages per second of playback. It rises and falls smoothly.
+    pub rate: f32,
+}
+
+/// The number of an event of the evidence.
+pub(crate) struct Pin<'a> {
+    pub number: usize,
+    pub from: NodeId,
+    /// The other end, if it is on a link.
+    pub to: Option<NodeId>,
+    /// Whether it is a message, which gets an arrow.
+    pub is_hop: bool,
+    pub is_fault: bool,
+    pub label: &'a str,
+}
+
+/// The strip below the nodes.
+#[derive(Default)]
+pub(crate) struct Footer<'a> {
+    /// In pixels. Nothing is drawn if it is 0.
+    pub height: f32,
+    /// The latest captions, oldest first, each with its number and whether it reports a fault.
+    pub captions: Vec<(Option<usize>, &'a str, bool)>,
+    /// The labels and values of a result, which replace the captions.
+    pub readouts: Vec<(String, String)>,
+    /// The parts of a request's time so far, in order, with their shares of the whole and their colors.
+    pub path: Vec<(f32, ColorRole)>,
+    /// The legend of those parts.
+    pub totals: Vec<(String, ColorRole)>,
+}

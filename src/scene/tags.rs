@@ -1,0 +1,162 @@
+//! The labels that travel with messages. A label appears only if there is time to read it, and then keeps its side of
+//! the link until its message is gone.
+
+use crate::model::Message;
+use crate::sim::{NodeId, RecordId};
+
+use super::context::Scene;
+use super::display_list::DisplayList;
+use super::geometry::{BoundingBox, Path, Point, clamp};
+use super::layer::{Layer, Pen, Text};
+use super::messages::{colors, is_reply, label_of, progress};
+use super::narration::reading_seconds;
+use super::text::{bold_factor, text_width};
+use super::theme::ColorRole;
+
+const MAX_TAGS: usize = 5;
+/// The font size of a label, and on a small canvas.
+const SIZE: f32 = 13.0;
+const COMPACT_SIZE: f32 = 11.5;
+/// The distance from a link to its labels, in pixels.
+const GAP: f32 = 11.0;
+/// The paths of two labels are compared at this many times, and may overlap at that many.
+const SAMPLES: u8 = 8;
+const MAX_OVERLAPS: usize = 2;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Tag {
+    pub record: RecordId,
+    pub text: String,
+    /// The center, in pixels.
+    pub at: Point,
+    /// 1 for the right of its direction, and −1 for the left.
+    side: f32,
+    size: f32,
+    colors: (ColorRole, ColorRole),
+    is_hollow: bool,
+}
+
+impl Tag {
+    fn half_size(&self) -> Point {
+        Point::new(text_width(&self.text, self.size * bold_factor(600)) * 0.46 + 7.0, self.size * 0.5 + 4.5)
+    }
+
+    /// Draws the label with its center at a point.
+    pub(super) fn draw(&self, layer: &mut Layer, at: Point) {
+        let (half, (ink, text_ink)) = (self.half_size(), self.colors);
+        let (fill, color) = if self.is_hollow { (ColorRole::Paper, text_ink) } else { (text_ink, ColorRole::Paper) };
+        let corner = Point::new(at.x - half.x, at.y - half.y);
+        layer.rect(corner, (2.0 * half.x, 2.0 * half.y), half.y, Some(fill), Some(Pen::new(ink, 1.5)));
+        let label = Text::label(Point::new(at.x, at.y + self.size * 0.35), self.text.clone(), color);
+        layer.texts.push(Text { size: self.size, weight: 600, halo: false, ..label });
+    }
+}
+
+/// A message that has a label or could get one.
+struct Carrier<'a> {
+    record: RecordId,
+    ends: [NodeId; 2],
+    message: &'a Message,
+    text: String,
+    path: Path,
+    progress: f32,
+    seconds_left: f64,
+}
+
+impl Carrier<'_> {
+    /// Returns the box of a label some seconds from now. It slides from ahead of its message to behind it, and so
+    /// stays between the nodes.
+    fn bounds(&self, tag: &Tag, seconds: f64, scene: &Scene) -> BoundingBox {
+        let progress = self.progress + (1.0 - self.progress) * (seconds / self.seconds_left.max(1e-3)).min(1.0) as f32;
+        let (half, length) = (tag.half_size(), self.path.length().max(1.0));
+        let (_, dx, dy) = self.path.at(0.5);
+        let margin = ((dx.abs() * half.x + dy.abs() * half.y + 4.0) / length).min(0.5);
+        let (on_path, ..) = self.path.at(margin + (1.0 - 2.0 * margin) * progress);
+        let at = on_path.offset(-dy, dx, tag.side * (GAP + (dy.abs() * half.x * 0.9).max(dx.abs() * half.y)));
+        let view = scene.view;
+        let x = clamp(at.x, half.x + 2.0, view.width - half.x - 2.0);
+        let y = clamp(at.y, half.y + 2.0, view.height - scene.narration.footer.height - half.y - 2.0);
+        BoundingBox { min: Point::new(x - half.x, y - half.y), max: Point::new(x + half.x, y + half.y) }
+    }
+}
+
+fn carriers<'a>(scene: &Scene<'a>, list: &DisplayList) -> Vec<Carrier<'a>> {
+    let narration = scene.narration;
+    let followed = narration.followed.iter().filter_map(|hop| {
+        Some(Carrier {
+            record: hop.record,
+            ends: [hop.from, hop.to],
+            message: hop.message,
+            text: hop.label.to_owned(),
+            path: scene.path(hop.from, hop.to)?,
+            progress: hop.progress,
+            seconds_left: hop.seconds_left,
+        })
+    });
+    let is_labeling = !narration.is_told && !scene.view.paused && scene.is_detailed;
+    let Some(seconds_until) = narration.seconds_until.filter(|_| is_labeling) else { return followed.collect() };
+    // In a crowd, a few labels would be arbitrary.
+    let is_sparse = list.dots.len() <= 4 * MAX_TAGS;
+    let has_tag = |record: RecordId| list.tags.iter().any(|tag| tag.record == record);
+    let flights = scene.world.flights().filter(|flight| has_tag(flight.record) || is_sparse && !flight.held);
+    let carrier = |flight: &'a crate::sim::InFlightMessage<Message>| {
+        let is_wanted = has_tag(flight.record) || flight.message.form() != crate::model::MessageRole::Beat;
+        Some(Carrier {
+            path: scene.path(flight.from, flight.to).filter(|_| is_wanted)?,
+            record: flight.record,
+            ends: [flight.from, flight.to],
+            message: &flight.message,
+            text: label_of(scene, flight),
+            progress: progress(scene.world.now(), flight.sent, flight.due),
+            seconds_left: seconds_until(flight.end_time()),
+        })
+    };
+    flights.filter_map(carrier).collect()
+}
+
+pub(super) fn draw(scene: &Scene, list: &mut DisplayList) {
+    let carriers = carriers(scene, list);
+    let carrier_of = |tag: &Tag| carriers.iter().find(|carrier| carrier.record == tag.record);
+    list.tags.retain(|tag| carrier_of(tag).is_some_and(|carrier| carrier.text == tag.text));
+    for carrier in &carriers {
+        let is_readable = scene.view.paused || carrier.seconds_left >= reading_seconds(&carrier.text);
+        let labeled = || list.tags.iter().filter_map(|tag| Some((tag, carrier_of(tag)?)));
+        // Of a broadcast and of the replies to it, at most two copies are labeled.
+        let copies = labeled().filter(|(tag, _)| tag.text == carrier.text).count();
+        let is_new = list.tags.iter().all(|tag| tag.record != carrier.record);
+        if !is_readable || !is_new || copies >= 2 || list.tags.len() >= MAX_TAGS || carrier.text.is_empty() {
+            continue;
+        }
+        let on_side = |side: f32| Tag {
+            record: carrier.record,
+            text: carrier.text.clone(),
+            at: Point::default(),
+            side,
+            size: if scene.view.is_small() { COMPACT_SIZE } else { SIZE },
+            colors: colors(scene, carrier.ends, carrier.message),
+            is_hollow: is_reply(carrier.message),
+        };
+        // How often the label would overlap another, and how often a node or a name.
+        let overlaps = |tag: &Tag| {
+            let (mut labels, mut others) = (0, 0);
+            for sample in 0..SAMPLES {
+                let seconds = carrier.seconds_left * (f64::from(sample) + 0.5) / f64::from(SAMPLES);
+                let own = carrier.bounds(tag, seconds, scene);
+                let mut present = labeled().filter(|(_, other)| other.seconds_left > seconds);
+                labels += usize::from(present.any(|(tag, other)| other.bounds(tag, seconds, scene).overlaps(&own)));
+                others += usize::from(!list.placer.is_free(own.min, own.max));
+            }
+            (labels, others)
+        };
+        let best = [1.0, -1.0].map(on_side).into_iter().map(|tag| (overlaps(&tag), tag)).min_by_key(|(cost, _)| *cost);
+        let allowed = if copies == 0 { MAX_OVERLAPS } else { 0 };
+        list.tags.extend(best.filter(|((labels, _), _)| *labels <= allowed).map(|(_, tag)| tag));
+    }
+    list.tags_from = (list.over.items.len(), list.over.texts.len());
+    for tag in &mut list.tags {
+        let Some(carrier) = carrier_of(tag) else { continue };
+        let BoundingBox { min, max } = carrier.bounds(tag, 0.0, scene);
+        tag.at = min.mix(max, 0.5);
+        tag.draw(&mut list.over, tag.at);
+    }
+}

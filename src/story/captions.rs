@@ -1,0 +1,265 @@
+//! Puts a story into words: the few numbered events of an experiment, or every part of a request.
+
+use crate::model::World;
+use crate::model::names::Vocabulary;
+use crate::model::state::format_duration;
+use crate::scenario::LessonStep;
+use crate::sim::{CompactSort, NodeId, Payload, Time};
+
+use super::recording::{Hop, Incident, IncidentKind, Recording, Wait};
+use super::selection::MAX_RARE;
+use super::{Brief, Story};
+
+/// The most numbered events of a result, and of one name among them.
+const MAX_EVIDENCE: usize = 6;
+const MAX_ALIKE: usize = 2;
+/// The most actions among them, so that a long script leaves room for its effects.
+const MAX_ACTIONS: usize = 3;
+/// A longer explanation of a violation is replaced by the name of its property.
+const MAX_CAPTION_CHARS: usize = 64;
+
+/// Where an event is marked on the canvas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    Node(NodeId),
+    /// A message from the first node to the second.
+    Hop(NodeId, NodeId),
+    Link(NodeId, NodeId),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Caption {
+    pub at: Time,
+    pub text: String,
+    /// Its number in the evidence, from 1.
+    pub number: Option<usize>,
+    pub places: Vec<Place>,
+    /// What the message carries, if it is about one.
+    pub label: String,
+    pub is_fault: bool,
+}
+
+/// A caption that competes for a place in the evidence.
+struct Candidate {
+    caption: Caption,
+    rank: Rank,
+    name: String,
+}
+
+/// From the first to be dropped to the last.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Hop,
+    Event,
+    FirstHop,
+    Wait,
+    Subject,
+    Loss,
+    Declared,
+    Cause,
+}
+
+struct Writer<'a> {
+    world: &'a World,
+    brief: &'a Brief,
+    candidates: Vec<Candidate>,
+}
+
+/// Adds the waits, the captions and the changes to a story. `request` is the thread that a user follows.
+pub(super) fn add(
+    story: &mut Story,
+    recording: &Recording,
+    world: &World,
+    brief: &Brief,
+    step: Option<&LessonStep>,
+    request: Option<usize>,
+) {
+    let mut writer = Writer { world, brief, candidates: Vec::new() };
+    for hop in &story.hops {
+        let wait = hop.timer.map(|timer| recording.timers[timer]).filter(|wait| is_notable(wait, recording));
+        if let Some(wait) =
+            wait.filter(|wait| story.waits.iter().all(|other| (other.node, other.fired) != (wait.node, wait.fired)))
+        {
+            writer.add_wait(&wait);
+            story.waits.push(wait);
+        }
+        writer.add_hop(hop, &story.hops, request.is_some());
+    }
+    let threads: Vec<usize> = story.hops.iter().map(|hop| hop.thread).collect();
+    let incidents = recording.incidents.iter().filter(|incident| (story.from..=story.to).contains(&incident.at));
+    for incident in incidents.clone().filter(|incident| brief.shows(incident.node, world)) {
+        let is_followed = recording.locate(incident.record).is_some_and(|(thread, _)| threads.contains(&thread));
+        let is_rare = || incidents.clone().filter(|other| other.name == incident.name).nth(MAX_RARE).is_none();
+        let declared = step.and_then(|step| step.story.as_ref()).map_or(&[][..], |story| &story.events);
+        let is_counted = |name: &str| {
+            step.is_none_or(|step| step.values.values().any(|value| value.violations.iter().any(|other| other == name)))
+        };
+        let rank = match incident.kind {
+            _ if request.is_some() && !is_followed && incident.kind != IncidentKind::Action => continue,
+            IncidentKind::Action => Rank::Cause,
+            IncidentKind::Violation if is_counted(&incident.name) => Rank::Cause,
+            IncidentKind::Violation => continue,
+            _ if declared.iter().any(|name| Vocabulary::Event.released(name) == *incident.name) => Rank::Declared,
+            _ if !is_followed && !is_rare() => continue,
+            IncidentKind::Subject if is_followed => Rank::Subject,
+            IncidentKind::Fault | IncidentKind::Milestone => Rank::Subject,
+            IncidentKind::Subject | IncidentKind::Measured => Rank::Event,
+        };
+        writer.add_incident(incident, rank);
+    }
+    let mut ended: Vec<usize> = threads.clone();
+    ended.compact_sort();
+    ended.dedup();
+    for end in ended.iter().filter_map(|thread| recording.threads[*thread].completion).filter(|end| end.at <= story.to)
+    {
+        let (name, latency) = (writer.name(end.node), format_duration(end.latency));
+        let text =
+            if end.is_failure { tr!("{name}: failed after {latency}") } else { tr!("{name}: done after {latency}") };
+        let rank = if end.is_failure { Rank::Loss } else { Rank::FirstHop };
+        writer.push(end.at, text, Place::Node(end.node), end.is_failure, rank, "");
+    }
+    story.captions = match (request, story.hold) {
+        (Some(_), _) => writer.into_all(),
+        (None, Some(hold)) => writer.into_evidence(hold),
+        (None, None) => Vec::new(),
+    };
+    let arrivals = story.hops.iter().filter(|hop| hop.lost.is_none()).map(|hop| (hop.handled, hop.to));
+    let events = story.captions.iter().filter_map(|caption| match caption.places[..] {
+        [Place::Node(node)] => Some((caption.at, node)),
+        _ => None,
+    });
+    story.changes = arrivals.chain(events).collect();
+}
+
+/// Returns whether a timer is worth watching: a timeout, or another timer that seldom fires.
+fn is_notable(wait: &Wait, recording: &Recording) -> bool {
+    let is_alike = |other: &&Wait| other.name == wait.name;
+    wait.is_continuation || !wait.is_client && recording.timers.iter().filter(is_alike).nth(MAX_RARE / 2).is_none()
+}
+
+impl Writer<'_> {
+    /// Returns the name under which a node is drawn.
+    fn name(&self, id: NodeId) -> String {
+        let group = self.world.group_index(id).filter(|group| self.brief.stacked.contains(group));
+        match group.filter(|group| self.world.members(*group as usize).len() > 1) {
+            Some(group) => self.world.group_name(group).replace('-', " "),
+            None => self.world.name(id).to_owned(),
+        }
+    }
+
+    fn push(&mut self, at: Time, text: String, place: Place, is_fault: bool, rank: Rank, name: &str) -> &mut Caption {
+        let caption = Caption { at, text, number: None, places: vec![place], label: String::new(), is_fault };
+        self.candidates.push(Candidate { caption, rank, name: name.to_owned() });
+        let last = self.candidates.len() - 1;
+        &mut self.candidates[last].caption
+    }
+
+    fn add_wait(&mut self, wait: &Wait) {
+        let (name, length) = (self.name(wait.node), format_duration(wait.fired.since(wait.set)));
+        let text = tr!("{name}: {} timer fires after {length}", wait.name);
+        let rank = if wait.is_continuation { Rank::Wait } else { Rank::FirstHop };
+        self.push(wait.fired, text, Place::Node(wait.node), false, rank, wait.name);
+    }
+
+    fn add_hop(&mut self, hop: &Hop, all: &[Hop], is_detailed: bool) {
+        let (from, to, label) = (self.name(hop.from), self.name(hop.to), &hop.label);
+        let (name, place) = (hop.message.name(), Place::Hop(hop.from, hop.to));
+        if let Some(reason) = hop.lost {
+            let text = tr!("“{label}” is lost: {}", reason.sentence(self.world.name(hop.to)));
+            self.push(hop.handled, text, place, true, Rank::Loss, "lost").label.clone_from(label);
+        } else if hop.waited.0 > hop.ended.unwrap_or(hop.sent).since(hop.sent).0 {
+            let text = tr!("“{label}” waits {} in the queue of {to}", format_duration(hop.waited));
+            self.push(hop.ended.unwrap_or(hop.sent), text, Place::Node(hop.to), true, Rank::Wait, "queued");
+        }
+        // A broadcast is one event, and so are the replies to it.
+        let crosses_with = |other: &&Hop| {
+            other.message.name() == name
+                && (other.from == hop.from || other.to == hop.to)
+                && other.lost.is_some() == hop.lost.is_some()
+                && Some(other.sent) < hop.ended
+                && Some(hop.sent) < other.ended
+        };
+        let together: Vec<&Hop> = all.iter().filter(crosses_with).collect();
+        if together.first().is_some_and(|first| first.record != hop.record) || hop.lost.is_some() && !is_detailed {
+            return;
+        }
+        let senders = together.iter().filter(|other| other.from != hop.from).count() + 1;
+        let receivers = together.iter().filter(|other| other.to != hop.to).count() + 1;
+        let mut labels: Vec<&str> = together.iter().map(|other| &*other.label).collect();
+        labels.dedup();
+        let carried = if labels.len() == 2 { labels.join(" / ") } else { label.clone() };
+        let text = match (senders, receivers) {
+            (1, 1) => format!("{from} → {to}: {carried}"),
+            (1, _) => tr!("{from} → {receivers} nodes: “{carried}”"),
+            _ => tr!("{senders} nodes → {to}: “{carried}”"),
+        };
+        let is_first = self.candidates.iter().all(|other| other.name != name);
+        let caption = self.push(hop.sent, text, place, false, if is_first { Rank::FirstHop } else { Rank::Hop }, name);
+        caption.places.extend(together.iter().skip(1).map(|other| Place::Hop(other.from, other.to)));
+        caption.label = if labels.len() > 1 { String::new() } else { carried };
+    }
+
+    fn add_incident(&mut self, incident: &Incident, rank: Rank) {
+        let is_violation = incident.kind == IncidentKind::Violation;
+        let alike = self.candidates.iter().filter(|other| *other.name == *incident.name);
+        if alike.count() >= if is_violation { 1 } else { MAX_RARE } {
+            return;
+        }
+        let text = match is_violation && incident.text.chars().count() > MAX_CAPTION_CHARS {
+            true => tr!("{}: “{}” is violated", self.name(incident.node), incident.name),
+            false => incident.text.clone(),
+        };
+        let place = incident.peer.map_or(Place::Node(incident.node), |peer| Place::Link(incident.node, peer));
+        let is_fault =
+            is_violation || matches!(&*incident.name, "crashed" | "paused" | "cut" | "slowed" | "removed" | "lying");
+        self.push(incident.at, text, place, is_fault, rank, &incident.name);
+    }
+
+    /// Returns every caption but those that would be replaced the moment they appear.
+    fn into_all(mut self) -> Vec<Caption> {
+        self.candidates.compact_sort_by_key(|candidate| candidate.caption.at.0);
+        let moments = self.candidates.chunk_by(|a, b| a.caption.at == b.caption.at);
+        moments.flat_map(|moment| moment.iter().take(2)).map(|candidate| candidate.caption.clone()).collect()
+    }
+
+    /// Numbers the most important events up to the moment that is held.
+    fn into_evidence(mut self, hold: Time) -> Vec<Caption> {
+        self.candidates.retain(|candidate| candidate.caption.at <= hold);
+        self.candidates.compact_sort_by_key(|candidate| candidate.caption.at.0);
+        let mut order: Vec<usize> = (0..self.candidates.len()).collect();
+        order.compact_sort_by_key(|index| Rank::Cause as u32 - self.candidates[*index].rank as u32);
+        let mut chosen: Vec<usize> = Vec::new();
+        // A name gets its second place only after every other name has had its first.
+        for allowed in 1..=MAX_ALIKE {
+            for &index in &order {
+                let own = &self.candidates[index];
+                let count = |matches: &dyn Fn(&Candidate) -> bool| {
+                    chosen.iter().filter(|other| matches(&self.candidates[**other])).count()
+                };
+                let limit = if own.rank >= Rank::Declared || own.rank == Rank::Subject { MAX_ALIKE } else { allowed };
+                let has_room = chosen.len() < MAX_EVIDENCE
+                    && count(&|other| other.name == own.name) < limit
+                    && count(&|other| other.caption.text == own.caption.text) == 0
+                    && count(&|other| other.caption.at == own.caption.at) < 2
+                    && (own.rank != Rank::Cause
+                        || own.caption.is_fault
+                        || count(&|other| other.rank == Rank::Cause) < MAX_ACTIONS);
+                if has_room {
+                    chosen.push(index);
+                }
+            }
+        }
+        // Within one microsecond, a cause precedes the message that it sends.
+        let is_hop = |index: &usize| {
+            matches!(self.candidates[*index].rank, Rank::Hop | Rank::FirstHop)
+                && !matches!(self.candidates[*index].caption.places[0], Place::Node(_))
+        };
+        chosen.compact_sort();
+        chosen.compact_sort_by_key(|index| self.candidates[*index].caption.at.0 * 2 + u64::from(is_hop(index)));
+        let numbered = |(number, index): (usize, usize)| Caption {
+            number: Some(number),
+            ..self.candidates[index].caption.clone()
+        };
+        (1..).zip(chosen).map(numbered).collect()
+    }
+}

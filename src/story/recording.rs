@@ -1,0 +1,456 @@
+//! Condenses the records of an interval into hops, incidents and the threads that they belong to.
+//!
+//! A *thread* is everything that one event causes, such as a request with its replies. Records link each event to its
+//! cause, but not a timer to the handler that set it, and not a queued request to the reply that frees its slot. A
+//! recording adds those two links from the time at which the timer was set, and from the latency that the client measures.
+
+mod incidents;
+
+use crate::common::panels::{COMPLETED_METRICS, FAILED_METRICS};
+use crate::model::state::{Scope, Subject};
+use crate::model::{Family, Message, MessageRole, Record, RecordKind, World, find_kind};
+use crate::sim::{DropReason, Micros, NodeId, Payload, RecordId, Time};
+use crate::trace::causal_graph;
+
+pub(super) use incidents::{Incident, IncidentKind};
+
+/// A recording ignores everything after this many records, or this many messages.
+const MAX_RECORDS: usize = 250_000;
+const MAX_HOPS: usize = 40_000;
+/// The number of a thread's latest hops that are searched for a request and its reply.
+const MAX_SEARCHED_HOPS: usize = 64;
+
+/// One message, from its send to its handling.
+#[derive(Clone, Debug)]
+pub(crate) struct Hop {
+    pub record: RecordId,
+    pub from: NodeId,
+    pub to: NodeId,
+    pub message: Message,
+    /// What it carries. It is empty until the hop is followed, unless a subject has words for it.
+    pub label: String,
+    pub sent: Time,
+    /// When it arrived or was lost in transit.
+    pub ended: Option<Time>,
+    /// When its receiver had processed or dropped it.
+    pub handled: Time,
+    pub waited: Micros,
+    pub lost: Option<DropReason>,
+    pub(super) thread: usize,
+    /// The hop that caused it.
+    pub(super) parent: Option<usize>,
+    /// The timer that caused it.
+    pub(super) timer: Option<usize>,
+    /// The last leg of the critical path up to its handling.
+    leg: Option<usize>,
+}
+
+/// A timer that fired.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Wait {
+    pub node: NodeId,
+    pub name: &'static str,
+    pub set: Time,
+    pub fired: Time,
+    /// Whether it continues the thread that set it, as a timeout does.
+    pub(super) is_continuation: bool,
+    pub(super) is_client: bool,
+}
+
+/// What a part of a request's time was spent on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Spent {
+    Network,
+    Queue,
+    Service,
+    Disk,
+    /// An attempt that got no reply in time.
+    Timeout,
+    /// The delay before another attempt.
+    Retry,
+}
+
+impl Spent {
+    /// Returns the name of this kind of time, followed by an amount of it.
+    pub fn describe(self, amount: &str) -> String {
+        match self {
+            Spent::Network => tr!("network {amount}"),
+            Spent::Queue => tr!("queued {amount}"),
+            Spent::Service => tr!("service {amount}"),
+            Spent::Disk => tr!("disk {amount}"),
+            Spent::Timeout => tr!("timeout {amount}"),
+            Spent::Retry => tr!("retry {amount}"),
+        }
+    }
+}
+
+/// A part of a critical path, which starts where the previous one ends.
+#[derive(Clone, Copy)]
+struct Leg {
+    spent: Spent,
+    until: Time,
+    previous: Option<usize>,
+}
+
+pub(super) struct Thread {
+    pub origin: NodeId,
+    pub start: Time,
+    pub hops: Vec<usize>,
+    /// The timer that started it.
+    timer: Option<&'static str>,
+    pub completion: Option<Completion>,
+    /// The time of its latest record.
+    pub active_at: Time,
+}
+
+/// The end of a request, as its client measured it.
+#[derive(Clone, Copy)]
+pub(super) struct Completion {
+    pub at: Time,
+    pub node: NodeId,
+    pub latency: Micros,
+    pub is_failure: bool,
+    pub hop: Option<usize>,
+    leg: Option<usize>,
+}
+
+/// Where a record stands in its thread. Each field is an index, and [`NONE`] for none.
+#[derive(Clone, Copy)]
+struct Position {
+    thread: u32,
+    hop: u32,
+    timer: u32,
+    leg: u32,
+}
+
+const NONE: u32 = u32::MAX;
+
+fn index(field: u32) -> Option<usize> {
+    (field != NONE).then_some(field as usize)
+}
+
+fn field(index: Option<usize>) -> u32 {
+    index.map_or(NONE, |index| index as u32)
+}
+
+pub(super) struct Recording {
+    pub hops: Vec<Hop>,
+    pub threads: Vec<Thread>,
+    pub timers: Vec<Wait>,
+    pub incidents: Vec<Incident>,
+    subject: Option<&'static Subject>,
+    /// The released names of the events that are incidents although they are no milestones.
+    events: Vec<String>,
+    legs: Vec<Leg>,
+    pub first_record: u64,
+    /// The position of each record from the first on.
+    positions: Vec<Position>,
+    /// The times at which each node ran a handler, ascending, with the position of the latest one.
+    handlers: Vec<Vec<(Time, Position)>>,
+}
+
+fn family(world: &World, id: NodeId) -> Option<Family> {
+    Some(find_kind(world.node(id)?.kind)?.family)
+}
+
+impl Recording {
+    /// Starts with the messages that are in flight.
+    pub fn new(scope: &Scope, subject: Option<&'static Subject>, events: Vec<String>) -> Recording {
+        let mut recording = Recording {
+            hops: Vec::new(),
+            threads: Vec::new(),
+            timers: Vec::new(),
+            incidents: Vec::new(),
+            subject,
+            events,
+            legs: Vec::new(),
+            first_record: scope.world.last_record().0 + 1,
+            positions: Vec::new(),
+            handlers: Vec::new(),
+        };
+        let mut flights: Vec<_> = scope.world.flights().take(MAX_HOPS / 2).collect();
+        crate::sim::CompactSort::compact_sort_by_key(&mut flights[..], |flight| flight.record.0);
+        for flight in flights {
+            let position = recording.start_thread(flight.from, flight.sent, None);
+            recording.add_hop(scope, position, (flight.record, flight.sent), [flight.from, flight.to], &flight.message);
+        }
+        recording
+    }
+
+    pub fn is_full(&self) -> bool {
+        self.positions.len() >= MAX_RECORDS || self.hops.len() >= MAX_HOPS
+    }
+
+    /// Returns the thread of a record, and the last hop that led to it.
+    pub fn locate(&self, id: RecordId) -> Option<(usize, Option<usize>)> {
+        let position = self.position(id)?;
+        let hop = index(position.hop);
+        Some((hop.map_or(position.thread as usize, |hop| self.hops[hop].thread), hop))
+    }
+
+    fn position(&self, id: RecordId) -> Option<Position> {
+        let Some(offset) = id.0.checked_sub(self.first_record) else {
+            let hop = self.hops.binary_search_by_key(&id, |hop| hop.record).ok()?;
+            return Some(Position { thread: self.hops[hop].thread as u32, hop: hop as u32, timer: NONE, leg: NONE });
+        };
+        self.positions.get(offset as usize).copied().filter(|position| position.thread != NONE)
+    }
+
+    /// Takes the next record. `scope` is the state after the record's step.
+    pub fn observe(&mut self, record: &Record, scope: &Scope) {
+        if self.is_full() {
+            return;
+        }
+        let cause = self.position(causal_graph::cause(record));
+        let position = match (&record.what, cause) {
+            (RecordKind::Timer { name }, _) => self.on_timer(record, name, scope.world),
+            (RecordKind::Lost { to, message, why: DropReason::Died }, _) => self.on_death(record, *to, message),
+            (_, Some(cause)) => self.continue_thread(record, cause, scope),
+            (_, None) => {
+                let root = self.start_thread(record.node, record.at, None);
+                self.continue_thread(record, root, scope)
+            }
+        };
+        let unknown = Position { thread: NONE, hop: NONE, timer: NONE, leg: NONE };
+        self.positions.resize((record.id.0 - self.first_record) as usize, unknown);
+        self.positions.push(position);
+        self.threads[position.thread as usize].active_at = record.at;
+        if let RecordKind::Timer { .. }
+        | RecordKind::Arrived { .. }
+        | RecordKind::Served { .. }
+        | RecordKind::Written { .. } = record.what
+        {
+            let node = record.node.0 as usize;
+            self.handlers.resize(self.handlers.len().max(node + 1), Vec::new());
+            self.handlers[node].push((record.at, position));
+        }
+        self.note_incident(record, scope);
+    }
+
+    fn start_thread(&mut self, origin: NodeId, start: Time, timer: Option<&'static str>) -> Position {
+        self.threads.push(Thread { origin, start, hops: Vec::new(), timer, completion: None, active_at: start });
+        Position { thread: self.threads.len() as u32 - 1, hop: NONE, timer: NONE, leg: NONE }
+    }
+
+    fn add_leg(&mut self, position: Position, spent: Spent, until: Time) -> Position {
+        let since =
+            index(position.leg).map_or(self.threads[position.thread as usize].start, |leg| self.legs[leg].until);
+        if until <= since {
+            return position;
+        }
+        self.legs.push(Leg { spent, until, previous: index(position.leg) });
+        Position { leg: self.legs.len() as u32 - 1, ..position }
+    }
+
+    fn add_hop(
+        &mut self,
+        scope: &Scope,
+        position: Position,
+        (record, sent): (RecordId, Time),
+        [from, to]: [NodeId; 2],
+        message: &Message,
+    ) -> Position {
+        let label = self.subject.and_then(|subject| (subject.message)(scope, [from, to], message));
+        self.threads[position.thread as usize].hops.push(self.hops.len());
+        self.hops.push(Hop {
+            record,
+            from,
+            to,
+            message: message.clone(),
+            label: label.unwrap_or_default(),
+            sent,
+            ended: None,
+            handled: sent,
+            waited: Micros::ZERO,
+            lost: None,
+            thread: position.thread as usize,
+            parent: index(position.hop),
+            timer: index(position.timer),
+            leg: index(position.leg),
+        });
+        Position { hop: self.hops.len() as u32 - 1, timer: NONE, ..position }
+    }
+
+    fn continue_thread(&mut self, record: &Record, cause: Position, scope: &Scope) -> Position {
+        let at = record.at;
+        if let Some((to, message, _)) = record.what.as_send() {
+            let position = match self.is_next_request(record.node, message, cause, scope.world) {
+                true => self.start_thread(record.node, at, None),
+                false => self.add_leg(cause, Spent::Queue, at),
+            };
+            return self.add_hop(scope, position, (record.id, at), [record.node, to], message);
+        }
+        let position = match record.what {
+            RecordKind::Arrived { .. } => self.add_leg(cause, Spent::Network, at),
+            RecordKind::Written { .. } => self.add_leg(cause, Spent::Disk, at),
+            RecordKind::Served { took, .. } => {
+                let queued = self.add_leg(cause, Spent::Queue, Time(at.0.saturating_sub(took.0)));
+                self.add_leg(queued, Spent::Service, at)
+            }
+            RecordKind::Measure { name, value } => {
+                self.on_measure(record, cause, (name, Micros(value)), scope.world);
+                return cause;
+            }
+            _ => cause,
+        };
+        let Some(hop) = index(position.hop).map(|hop| &mut self.hops[hop]) else { return position };
+        match record.what {
+            RecordKind::Arrived { .. } => hop.ended = Some(at),
+            RecordKind::Served { waited, .. } => hop.waited = waited,
+            RecordKind::Lost { to, why, .. } if (record.node, to) == (hop.from, hop.to) => {
+                hop.lost = Some(why);
+                hop.ended.get_or_insert(at);
+            }
+            _ => return position,
+        }
+        hop.handled = at;
+        hop.leg = index(position.leg);
+        position
+    }
+
+    fn latest_hops(&self, thread: u32) -> impl Iterator<Item = &Hop> {
+        self.threads[thread as usize].hops.iter().rev().take(MAX_SEARCHED_HOPS).map(|hop| &self.hops[*hop])
+    }
+
+    /// Returns whether a client or a proxy sends another request because an earlier one has succeeded.
+    fn is_next_request(&self, node: NodeId, message: &Message, cause: Position, world: &World) -> bool {
+        let Some(reply) = index(cause.hop).filter(|_| cause.timer == NONE).map(|hop| &self.hops[hop]) else {
+            return false;
+        };
+        message.form() == MessageRole::Request
+            && matches!(reply.message.form(), MessageRole::Accept | MessageRole::Reply)
+            && matches!(family(world, node), Some(Family::People | Family::Edge))
+            && self
+                .latest_hops(cause.thread)
+                .any(|hop| (hop.from, hop.to) == (node, reply.from) && hop.message.name() == message.name())
+    }
+
+    /// Continues the thread that set a timer if the timer is about its requests, and otherwise starts a new one.
+    fn on_timer(&mut self, record: &Record, name: &'static str, world: &World) -> Position {
+        let (node, set) = (record.node, world.last_timer_set());
+        let handlers = self.handlers.get(node.0 as usize).map_or(&[][..], Vec::as_slice);
+        let setter = handlers[..handlers.partition_point(|(at, _)| *at <= set)].last().filter(|(at, _)| *at == set);
+        let continued = setter.and_then(|&(_, setter)| {
+            let awaited = self.latest_hops(setter.thread).find(|hop| {
+                let is_answer = |other: &Hop| (other.from, other.to) == (hop.to, node) && other.ended > Some(set);
+                (hop.from, hop.sent, hop.message.form()) == (node, set, MessageRole::Request)
+                    && !self.latest_hops(setter.thread).any(is_answer)
+            });
+            let is_retry =
+                world.node(node).and_then(|node| find_kind(node.kind)).is_some_and(|kind| kind.retries_on(name));
+            let is_periodic = self.threads[setter.thread as usize].timer == Some(name);
+            match awaited {
+                Some(_) if is_retry || !is_periodic => Some((setter, Spent::Timeout)),
+                None if is_retry && self.threads[setter.thread as usize].completion.is_none() => {
+                    Some((setter, Spent::Retry))
+                }
+                _ => None,
+            }
+        });
+        let is_client = family(world, node) == Some(Family::People);
+        self.timers.push(Wait { node, name, set, fired: record.at, is_continuation: continued.is_some(), is_client });
+        let position = match continued {
+            Some((setter, spent)) => self.add_leg(setter, spent, record.at),
+            None => self.start_thread(node, record.at, Some(name)),
+        };
+        Position { timer: self.timers.len() as u32 - 1, ..position }
+    }
+
+    /// Finds the message that was lost with its receiver. The record's cause is the crash, not the send.
+    fn on_death(&mut self, record: &Record, to: NodeId, message: &Message) -> Position {
+        let is_victim = |hop: &Hop| {
+            (hop.from, hop.to, hop.ended) == (record.node, to, Some(hop.handled))
+                && hop.lost.is_none()
+                && hop.message == *message
+        };
+        let Some(hop) = self.hops.iter().rposition(is_victim) else {
+            return self.start_thread(record.node, record.at, None);
+        };
+        self.hops[hop].lost = Some(DropReason::Died);
+        self.hops[hop].handled = record.at;
+        Position { thread: self.hops[hop].thread as u32, hop: hop as u32, timer: NONE, leg: field(self.hops[hop].leg) }
+    }
+
+    /// Completes the thread whose latency a client has measured.
+    fn on_measure(&mut self, record: &Record, cause: Position, (name, latency): (&str, Micros), world: &World) {
+        let is_failure = FAILED_METRICS.contains(&name);
+        let is_duration = || {
+            let metric = world.node(record.node).and_then(|node| find_kind(node.kind)?.metric(name));
+            metric.is_some_and(|metric| metric.unit == crate::model::Unit::Duration)
+        };
+        if !(is_failure || COMPLETED_METRICS.contains(&name)) || !is_duration() {
+            return;
+        }
+        let start = Time(record.at.0.saturating_sub(latency.0));
+        let mut completion = Completion {
+            at: record.at,
+            node: record.node,
+            latency,
+            is_failure,
+            hop: index(cause.hop),
+            leg: index(cause.leg),
+        };
+        let mut thread = cause.thread as usize;
+        if self.threads[thread].start != start {
+            let earlier = &self.threads[..self.threads.partition_point(|thread| thread.start <= start)];
+            let mut begun = (0..earlier.len()).rev().take_while(|other| earlier[*other].start == start);
+            if let Some(owner) = begun.find(|other| !earlier[*other].hops.is_empty()) {
+                thread = owner;
+                self.adopt(owner, &mut completion);
+            }
+        }
+        self.threads[thread].completion.get_or_insert(completion);
+    }
+
+    /// Moves the last hops before a completion to the request that they answer. It waited at a node until an event of
+    /// another thread let it continue.
+    fn adopt(&mut self, thread: usize, completion: &mut Completion) {
+        let Some(&parked) = self.threads[thread].hops.last() else { return };
+        let Hop { to: node, handled: since, leg: parked_leg, .. } = self.hops[parked];
+        let chain: Vec<usize> =
+            self.ancestors(completion.hop).take_while(|hop| self.hops[*hop].sent >= since).collect();
+        let resumed = chain.iter().rposition(|hop| self.hops[*hop].from == node);
+        let moved = &chain[..resumed.map_or(chain.len(), |position| position + 1)];
+        for &hop in moved.iter().rev() {
+            let previous = std::mem::replace(&mut self.hops[hop].thread, thread);
+            self.threads[previous].hops.retain(|other| *other != hop);
+            self.threads[thread].hops.push(hop);
+        }
+        let resumed_at = moved.last().map_or(completion.at, |first| self.hops[*first].sent);
+        moved.last().into_iter().for_each(|first| self.hops[*first].parent = Some(parked));
+        let later: Vec<Leg> = self.path(completion.leg).take_while(|leg| leg.until > resumed_at).collect();
+        let mut position = Position { thread: thread as u32, hop: NONE, timer: NONE, leg: field(parked_leg) };
+        position = self.add_leg(position, Spent::Queue, resumed_at);
+        for leg in later.iter().rev() {
+            position = self.add_leg(position, leg.spent, leg.until);
+        }
+        completion.leg = index(position.leg);
+    }
+
+    /// Returns a hop and those that led to it, the latest first.
+    pub fn ancestors(&self, hop: Option<usize>) -> impl Iterator<Item = usize> {
+        std::iter::successors(hop, |hop| self.hops[*hop].parent)
+    }
+
+    fn path(&self, leg: Option<usize>) -> impl Iterator<Item = Leg> {
+        std::iter::successors(leg.map(|leg| self.legs[leg]), |leg| Some(self.legs[leg.previous?]))
+    }
+
+    /// Returns the critical path of a thread as its start and the end of each part. For a request, the parts add up
+    /// to its latency.
+    pub fn critical_path(&self, thread: usize) -> (Time, Vec<(Spent, Time)>) {
+        let Thread { start, ref hops, completion, .. } = self.threads[thread];
+        let last = hops.iter().map(|hop| &self.hops[*hop]).max_by_key(|hop| hop.handled);
+        let leg = completion.map_or(last.and_then(|hop| hop.leg), |completion| completion.leg);
+        let begin = completion.map_or(start, |end| Time(end.at.0.saturating_sub(end.latency.0)));
+        let mut parts: Vec<(Spent, Time)> =
+            self.path(leg).take_while(|leg| leg.until > begin).map(|leg| (leg.spent, leg.until)).collect();
+        // The client held the request back.
+        parts.extend((begin < start).then_some((Spent::Queue, start)));
+        parts.reverse();
+        if let Some(end) = completion.filter(|end| parts.last().is_none_or(|(_, until)| *until < end.at)) {
+            parts.push((if end.is_failure { Spent::Timeout } else { Spent::Queue }, end.at));
+        }
+        (begin, parts)
+    }
+}

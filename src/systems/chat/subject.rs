@@ -1,0 +1,22 @@
+//! The chat as its users see it: two phones, and the text of each message on its way.
+
+use crate::model::state::{Card, Scope, Subject};
+use crate::model::{Event, Message};
+use crate::sim::NodeId;
+
+use super::protocol::Message as Chat;
+
+pub(super) const PHONES: Subject = Subject { id: "phones", cards, message, event };
+
+fn cards(scope: &Scope) -> Vec<Card> {
+    super::state::panels(scope).first().map(|conversation| conversation.cards()).unwrap_or_default()
+}
+
+fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
+    matches!(message, Message::Chat(Chat::Accepted { .. })).then(|| tr!("acknowledged"))
+}
+
+fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
+    let Event::Shown { item, text, .. } = event else { return None };
+    (crate::common::post::author(*item) != id).then(|| tr!("{} shows “{text}”", scope.name(id)))
+}

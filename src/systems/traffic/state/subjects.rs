@@ -1,0 +1,73 @@
+//! Caches and servers as cards: the copies that a cache holds, and the work that a server has.
+
+use crate::common::request::Message as Request;
+use crate::model::state::{Bar, Card, CardLine, Hue, Instance, Label, Scope, Subject, format_duration, ratio};
+use crate::model::{ComponentKind, Message};
+use crate::sim::{Micros, NodeId};
+
+use super::super::cache::Cache;
+use super::super::server::Server;
+use super::load::LONG_QUEUE;
+
+pub const SUBJECTS: &[Subject] = &[
+    Subject { id: "copies", cards: copies, message: cache_message, ..Subject::NONE },
+    Subject { id: "load", cards: |scope| scope.all().iter().map(server_card).collect(), ..Subject::NONE },
+];
+
+/// The number of a cache's copies that its card lists.
+const MAX_COPIES: usize = 3;
+
+fn copies(scope: &Scope) -> Vec<Card> {
+    let caches = scope.all().into_iter().map(|cache| cache_card(scope, &cache));
+    let database = |server: &Instance<Server>| {
+        let queries = server.node.queue_len() as u32 + server.node.occupancy().busy();
+        server_card(server).headline(tr_count!(queries, "{} query", "{} queries"))
+    };
+    caches.chain(scope.all().iter().map(database)).collect()
+}
+
+fn cache_card(scope: &Scope, cache: &Instance<Cache>) -> Card {
+    let card = Card::new(cache.id);
+    let Some(state) = cache.state.map(|state| &state.cache) else { return card };
+    let (now, ttl) = (cache.node.clock.read(scope.now()), cache.config.ttl);
+    let copy = |key: u64| {
+        let loaded_at = state.entries.get(&key).map(|entry| entry.load_started_at);
+        let left = loaded_at.map_or(Micros::ZERO, |at| (at + ttl).since(now));
+        let (text, hue) = match loaded_at {
+            None => (tr!("no copy"), Hue::Plain),
+            Some(_) if left == Micros::ZERO => (tr!("expired"), Hue::Bad),
+            // Tenths of a second can be read while they count down.
+            Some(_) => (tr!("fresh for {}", format_duration(Micros(left.0.next_multiple_of(100_000)))), Hue::Good),
+        };
+        CardLine::Gauge(Bar::new(Label::new(tr!("key {key}")), ratio(left.0, ttl.0), hue, text))
+    };
+    let mut keys: Vec<u64> = state.entries.keys().copied().take(MAX_COPIES).collect();
+    keys.extend(keys.is_empty().then_some(0));
+    let waiting: usize = state.loads.values().map(|load| load.waiters.len()).sum();
+    let headline = tr_count!(state.entries.len(), "{} copy", "{} copies");
+    let card = Card { lines: keys.into_iter().map(copy).collect(), ..card };
+    let card = if state.entries.len() > 1 { card.headline(headline) } else { card };
+    let note = if waiting == 0 { String::new() } else { tr_count!(waiting, "{} request waits", "{} requests wait") };
+    card.note(note, Hue::Caution.bad_if(waiting >= LONG_QUEUE))
+}
+
+fn server_card(server: &Instance<Server>) -> Card {
+    let (waiting, cores) = (server.node.queue_len(), server.node.machine.cores);
+    let busy = server.node.occupancy().busy() + server.node.blocked;
+    let hue = if busy >= cores { Hue::Caution.bad_if(waiting > 0) } else { Hue::Good };
+    let gauge = Bar::new(Label::new(tr!("busy")), ratio(busy.into(), cores.into()), hue, tr!("{busy} of {cores}"));
+    let note = if waiting == 0 { String::new() } else { tr!("queue {waiting}") };
+    Card::new(server.id).line(CardLine::Gauge(gauge)).note(note, Hue::Caution.bad_if(waiting >= LONG_QUEUE))
+}
+
+fn cache_message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {
+    let is_cache = |id| scope.world.node(id).is_some_and(|node| node.kind == Cache::KIND);
+    Some(match message {
+        Message::Request(Request::Request { about, .. }) if about.write.0 => return None,
+        Message::Request(Request::Request { about, .. }) if is_cache(from) => tr!("miss: query key {}", about.key),
+        Message::Request(Request::Request { about, .. }) => tr!("get key {}", about.key),
+        Message::Request(Request::Response { .. }) if is_cache(to) => tr!("fresh value"),
+        Message::Request(Request::Response { .. }) => tr!("value"),
+        _ => return None,
+    })
+}
