@@ -7,6 +7,7 @@ mod names;
 mod peer;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{KindInfo, System};
 

@@ -7,6 +7,7 @@ mod client;
 mod names;
 mod state;
 mod store;
+mod subject;
 pub mod versioned;
 mod versioned_store;
 mod writer;

@@ -11,8 +11,13 @@ use super::client::KvClient;
 use super::store::KvStore;
 use clients::{Clients, Experience};
 
-pub(super) const VIEW: StateView =
-    StateView { panels, badge, observers: || vec![Box::new(Clients::default())], ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    observers: || vec![Box::new(Clients::default())],
+    subjects: super::subject::SUBJECTS,
+    ..StateView::NONE
+};
 
 const KEY: u32 = 0;
 /// The number of a group's replicas that are shown.
@@ -31,18 +36,24 @@ fn replica(node: &Node) -> Option<(&'static str, Option<u64>)> {
     })
 }
 
-struct Replica<'a> {
-    id: NodeId,
+pub(super) struct Replica<'a> {
+    pub id: NodeId,
     node: &'a Node,
     /// `None` while the node is not running.
-    value: Option<u64>,
+    pub value: Option<u64>,
+}
+
+pub(super) struct Client<'a> {
+    pub id: NodeId,
+    node: &'a Node,
+    pub experience: Experience,
 }
 
 /// A group of replicas with the clients that are linked to it.
-struct Store<'a> {
+pub(super) struct Store<'a> {
     scheme: &'static str,
-    replicas: Vec<Replica<'a>>,
-    clients: Vec<(&'a Node, Experience)>,
+    pub replicas: Vec<Replica<'a>>,
+    pub clients: Vec<Client<'a>>,
 }
 
 impl<'a> Store<'a> {
@@ -53,17 +64,18 @@ impl<'a> Store<'a> {
             let node = scope.world.node(*id)?;
             Some(Replica { id: *id, node, value: replica(node)?.1.filter(|_| node.status == Status::Up) })
         };
-        let clients = scope.observer::<Clients>().into_iter().flat_map(|clients| clients.0.iter());
-        let clients = clients.filter_map(|(id, experience)| Some((scope.world.node(*id)?, *experience)));
+        let experience = |id| scope.observer::<Clients>().and_then(|clients| clients.0.get(&id)).copied();
+        let clients = scope.world.nodes().filter(|(_, node)| node.kind == KvClient::KIND);
+        let clients = clients.map(|(id, node)| Client { id, node, experience: experience(id).unwrap_or_default() });
         Some(Store {
             scheme,
             replicas: members.iter().take(MAX_REPLICAS).filter_map(to_replica).collect(),
-            clients: clients.filter(|(client, _)| members.iter().any(|id| client.link(*id).is_some())).collect(),
+            clients: clients.filter(|client| members.iter().any(|id| client.node.link(*id).is_some())).collect(),
         })
     }
 
-    fn acknowledged(&self) -> u64 {
-        self.clients.iter().map(|(_, experience)| experience.acknowledged_increments).sum()
+    pub fn acknowledged(&self) -> u64 {
+        self.clients.iter().map(|client| client.experience.acknowledged_increments).sum()
     }
 
     /// A counter is behind if it lacks acknowledged increments, and any other value if a replica has a later version.
@@ -77,6 +89,10 @@ impl<'a> Store<'a> {
     }
 }
 
+pub(super) fn stores<'a>(scope: &Scope<'a>) -> Vec<Store<'a>> {
+    scope.groups().filter_map(|group| Store::new(scope, group)).collect()
+}
+
 fn zone_name<'a>(scope: &Scope<'a>, node: &Node) -> Option<&'a str> {
     Some(&scope.world.zones().get(node.zone?)?.name)
 }
@@ -86,7 +102,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     if !is_counter && !scope.has_kind(KvStore::KIND) {
         return Vec::new();
     }
-    let stores: Vec<Store> = scope.groups().filter_map(|group| Store::new(scope, group)).collect();
+    let stores = stores(scope);
     let (note, table) = match (&stores[..], is_counter) {
         ([store], true) => {
             let note = tr_count!(
@@ -108,9 +124,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 fn replicas_table(scope: &Scope, store: &Store) -> Widget {
     let has_zones = store.replicas.iter().any(|replica| replica.node.zone.is_some());
     let row = |replica: &Replica| {
-        let local =
-            store.clients.iter().find(|(client, _)| client.zone == replica.node.zone && client.status == Status::Up);
-        let client = local.filter(|_| has_zones).and_then(|(_, experience)| match experience.is_failing {
+        let local = store
+            .clients
+            .iter()
+            .find(|client| client.node.zone == replica.node.zone && client.node.status == Status::Up);
+        let client = local.filter(|_| has_zones).and_then(|Client { experience, .. }| match experience.is_failing {
             true => Some(Chip::solid("requests fail", Hue::Bad)),
             false => Some(Chip::light(tr!("last read {}", scope.version(KEY, experience.last_read?)), Hue::Plain)),
         });
@@ -128,7 +146,7 @@ fn comparison_table(scope: &Scope, stores: &[Store]) -> Widget {
         let values = || store.replicas.iter().filter_map(|replica| replica.value);
         let (note, hue) =
             if values().min() == values().max() { ("agree", Hue::Good) } else { ("disagree", Hue::Caution) };
-        let clients = match store.clients.iter().filter(|(_, experience)| experience.is_failing).count() {
+        let clients = match store.clients.iter().filter(|client| client.experience.is_failing).count() {
             0 => Chip::light("served", Hue::Good),
             failing => Chip::solid(tr!("{failing} failing"), Hue::Bad),
         };

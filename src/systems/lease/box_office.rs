@@ -22,7 +22,7 @@ pub struct SalesLedger {
     /// The number of the last ticket sold.
     pub(super) last_ticket: u64,
     /// The highest fencing token seen. Requests with a lower one are stale.
-    max_token: u64,
+    pub(super) max_token: u64,
     /// Each buyer's last request number.
     last_request: SortedMap<NodeId, u64>,
 }

@@ -11,6 +11,7 @@ mod lock_service;
 mod names;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{Icon, KindInfo, System};
 

@@ -6,6 +6,7 @@ mod names;
 pub mod protocol;
 mod replica;
 mod state;
+mod subject;
 pub mod tree;
 
 use crate::model::{KindInfo, System};

@@ -165,7 +165,7 @@ pub struct Node {
     pending: Store,
     /// The last operation ID, unique across incarnations.
     last_id: u64,
-    ready: bool,
+    pub(super) ready: bool,
     /// Each client's last request number, for deduplication.
     last_requests: SortedMap<NodeId, u64>,
     /// The highest version number that this node has assigned.

@@ -13,11 +13,16 @@ use crate::sim::{NodeId, SortedMap, Time};
 
 use super::node::QuorumNode;
 use super::protocol::{Stamp, Version};
-use operations::Operations;
+pub(super) use operations::Operations;
 use overlap::Quorums;
 
-pub(super) const VIEW: StateView =
-    StateView { panels, badge, observers: || vec![Box::new(Operations::default())], ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    observers: || vec![Box::new(Operations::default())],
+    subjects: super::subject::SUBJECTS,
+    ..StateView::NONE
+};
 
 const HUE: Hue = Hue::of_family(QuorumNode::FAMILY);
 /// The number of keys that are shown.

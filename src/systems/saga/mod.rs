@@ -6,6 +6,7 @@ mod names;
 pub mod protocol;
 mod service;
 mod state;
+mod subject;
 
 use crate::model::{ComponentKind, Icon, KindInfo, System};
 

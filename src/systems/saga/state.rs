@@ -8,7 +8,7 @@ use super::coordinator::{SAGAS_PER_INCARNATION, SagaCoordinator};
 use super::protocol::{SagaId, StepOutcome};
 use super::service::SagaService;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
 
 const DISPLAYED_SAGAS: usize = 6;
 

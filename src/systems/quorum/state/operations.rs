@@ -38,6 +38,17 @@ pub struct Read {
     pub is_stale: bool,
 }
 
+/// A coordinator's reply to a client.
+#[derive(Clone, Copy)]
+pub(crate) struct Reply {
+    pub key: u32,
+    pub is_read: bool,
+    /// The value that was read or written.
+    pub value: Option<u64>,
+    /// For a stale read, the value that it should have seen.
+    pub missed: Option<u64>,
+}
+
 #[derive(Clone)]
 struct InFlight {
     key: u32,
@@ -56,6 +67,8 @@ pub struct Operations {
     pub failed_writes: SortedMap<u32, u64>,
     last_reads: SortedMap<u32, Rc<Read>>,
     stale_read: Option<Rc<Read>>,
+    /// The last reply to each client.
+    pub(crate) replies: SortedMap<NodeId, Reply>,
 }
 
 impl Operations {
@@ -96,7 +109,10 @@ impl Operations {
         let succeeded = matches!(record.what, RecordKind::Sent { message: Message::Kv(kv::Message::Done { .. }), .. });
         let operation = self.in_flight.get_mut(&client)?;
         let (key, write) = (operation.key, operation.preceding.clone());
+        let value = outcome.value.map(|(_, value)| value);
+        let reply = Reply { key, is_read: operation.is_read, value, missed: None };
         if !operation.is_read {
+            self.replies.insert(client, reply);
             let replaces = write.and_then(|write| write.outcome.value).map(|(_, value)| value);
             operation.acknowledged = succeeded.then(|| Rc::new(Write { at: record.at, outcome, replaces }));
             return Some(());
@@ -112,6 +128,8 @@ impl Operations {
             None => true,
         };
         let is_stale = succeeded && write.as_ref().is_some_and(is_replaced_by);
+        let missed = write.as_ref().filter(|_| is_stale).and_then(|write| write.outcome.value).map(|(_, value)| value);
+        self.replies.insert(client, Reply { missed, ..reply });
         let read =
             Rc::new(Read { key, at: record.at, outcome, succeeded, write, replicas: replicas.collect(), is_stale });
         if is_stale {
@@ -148,7 +166,7 @@ impl Observer for Operations {
 
     fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         usage.add_exclusive(self.in_flight.bytes() + self.last_writes.bytes() + self.last_reads.bytes());
-        usage.add_exclusive(self.failed_writes.bytes());
+        usage.add_exclusive(self.failed_writes.bytes() + self.replies.bytes());
         let reads = || self.last_reads.values().chain(&self.stale_read);
         for read in reads() {
             let lists = size_of_val(&*read.replicas) + size_of_val(&*read.outcome.members);

@@ -1,0 +1,99 @@
+//! The subjects of a replicated like counter: the total on each replica, and what each client has added and seen.
+
+use crate::common::kv::{self, Op};
+use crate::model::state::{Card, Hue, Scope, Subject, format_duration};
+use crate::model::{Event, Message, OpPhase};
+use crate::sim::NodeId;
+use crate::systems::{crdt, raft};
+
+use super::state::{Store, stores};
+
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "likes", cards, message, event },
+    Subject { id: "like-latency", cards: latency_cards, message, event: latency_event },
+];
+
+fn likes(count: u64) -> String {
+    tr_count!(count, "{} like", "{} likes")
+}
+
+fn cards(scope: &Scope) -> Vec<Card> {
+    let mut cards = Vec::new();
+    for store in stores(scope) {
+        for replica in &store.replicas {
+            let card = Card::new(replica.id).headline(replica.value.map(likes).unwrap_or_default());
+            cards.push(match replica.value.map(|value| store.acknowledged().saturating_sub(value)) {
+                None => card,
+                Some(0) => card.note(tr!("up to date"), Hue::Good),
+                Some(missing) => card.note(tr!("lacks {missing} of {}", store.acknowledged()), Hue::Caution),
+            });
+        }
+        for client in &store.clients {
+            let card = Card::new(client.id).headline(tr!("added {}", client.experience.acknowledged_increments));
+            cards.push(match client.experience.last_read {
+                _ if client.experience.is_failing => card.note(tr!("no answer"), Hue::Bad),
+                Some(total) => card.note(tr!("last read {}", total), Hue::Plain),
+                None => card,
+            });
+        }
+    }
+    cards
+}
+
+fn latency_cards(scope: &Scope) -> Vec<Card> {
+    let clients = stores(scope).into_iter().flat_map(|store| store.clients);
+    let card = |id, latency: Option<_>| match latency {
+        Some(latency) => Card::new(id).headline(format_duration(latency)).note(tr!("last request"), Hue::Plain),
+        None => Card::new(id).headline("–"),
+    };
+    clients.map(|client| card(client.id, client.experience.latency)).collect()
+}
+
+fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
+    Some(match message {
+        Message::Kv(kv::Message::Ask { op: Op::Add(_), .. }) => tr!("add a like"),
+        Message::Kv(kv::Message::Ask { op: Op::Read, .. }) => tr!("how many likes?"),
+        Message::Kv(kv::Message::Done { value: Some(total), .. }) => likes(*total),
+        Message::Kv(kv::Message::Done { .. }) => tr!("like confirmed"),
+        Message::Kv(kv::Message::Elsewhere { ask: Some(leader), .. }) => tr!("try {}", scope.name(*leader)),
+        Message::Kv(kv::Message::Copy { value, .. }) => tr!("the total is {value}"),
+        Message::Raft(raft::protocol::Message::AppendEntries { entries, .. }) if !entries.is_empty() => {
+            tr!("do you agree?")
+        }
+        Message::Raft(raft::protocol::Message::AppendEntriesReply { success: true, beat: false, .. }) => tr!("agreed"),
+        Message::Crdt(crdt::protocol::Message::Merge(state)) => tr!("I know of {}", likes(state.counter.value())),
+        _ => return None,
+    })
+}
+
+fn store_of<'a>(scope: &Scope<'a>, client: NodeId) -> Option<(Store<'a>, usize)> {
+    stores(scope).into_iter().find_map(|store| {
+        let index = store.clients.iter().position(|other| other.id == client)?;
+        Some((store, index))
+    })
+}
+
+fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
+    let node = scope.name(id);
+    Some(match event {
+        Event::Operation { step: OpPhase::Ok, op, .. } => {
+            let (store, index) = store_of(scope, id)?;
+            let confirmed = store.acknowledged();
+            match store.clients[index].experience.last_read.filter(|_| *op == "read") {
+                None => tr!("{node} adds a like: {confirmed} confirmed in all"),
+                Some(total) if total < confirmed => tr!("{node} reads {total}, but {confirmed} are confirmed"),
+                Some(total) => tr!("{node} reads {}", likes(total)),
+            }
+        }
+        Event::Operation { step: OpPhase::Fail | OpPhase::Info, .. } => tr!("{node}’s request fails"),
+        Event::Merged { shown, .. } => tr!("{node} now counts {}", likes(shown.counter)),
+        _ => return None,
+    })
+}
+
+fn latency_event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
+    let Event::Operation { step: OpPhase::Ok, .. } = event else { return None };
+    let (store, index) = store_of(scope, id)?;
+    let latency = format_duration(store.clients[index].experience.latency?);
+    Some(tr!("{} gets its answer after {latency}", scope.name(id)))
+}
