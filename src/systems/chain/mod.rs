@@ -6,6 +6,7 @@ mod node;
 pub mod protocol;
 mod skipped;
 mod state;
+mod subject;
 
 use crate::model::{ComponentKind, KindInfo, System};
 

@@ -11,11 +11,17 @@ use super::master::ChainMaster;
 use super::node::ChainNode;
 use super::protocol::Role;
 use super::skipped::SkippedUpdates;
+use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView =
-    StateView { panels, badge, observers: || vec![Box::new(SkippedUpdates::default())], ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    observers: || vec![Box::new(SkippedUpdates::default())],
+    subjects: SUBJECTS,
+    ..StateView::NONE
+};
 
-const HUE: Hue = Hue::of_family(ChainNode::FAMILY);
+pub(super) const HUE: Hue = Hue::of_family(ChainNode::FAMILY);
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let mut servers = scope.all::<ChainNode>();

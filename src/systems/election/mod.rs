@@ -4,6 +4,7 @@ mod check;
 mod elector;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{KindInfo, System};
 

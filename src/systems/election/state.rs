@@ -6,8 +6,9 @@ use crate::sim::Time;
 
 use super::elector::{Elector, LEADER_TIMEOUT_TIMER};
 use super::protocol::{Algorithm, Phase};
+use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let nodes = scope.all::<Elector>();

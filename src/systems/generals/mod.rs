@@ -5,6 +5,7 @@ mod general;
 mod names;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{Icon, KindInfo, System};
 

@@ -9,10 +9,11 @@ use crate::sim::{NodeId, Time};
 
 use super::general::General;
 use super::protocol::{GeneralsEvent, Message as OrderMessage, Order, order_name};
+use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
 
-fn hue(order: Order) -> Hue {
+pub(super) fn hue(order: Order) -> Hue {
     Hue::Series(u8::from(!order))
 }
 

@@ -5,6 +5,7 @@ mod names;
 mod node;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{KindInfo, System};
 

@@ -244,6 +244,10 @@ impl Server {
     pub fn pending_counts(&self) -> (usize, usize) {
         (self.queue.len(), self.in_flight.len())
     }
+    /// Returns the queued command that this node will propose first.
+    pub(super) fn next_command(&self) -> Option<&Command> {
+        self.queue.front().map(|(command, _)| command)
+    }
     /// Returns the state machine, with the learned prefix applied.
     pub fn machine(&self) -> &StateMachine {
         &self.machine

@@ -8,19 +8,20 @@ use crate::sim::{SortedMap, Time};
 
 use super::node::PaxosNode;
 use super::protocol::{Ballot, Phase};
+use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
 
-fn accepted<'a>(paxos: &Instance<'a, PaxosNode>) -> &'a SortedMap<u64, (Ballot, Command)> {
+pub(super) fn accepted<'a>(paxos: &Instance<'a, PaxosNode>) -> &'a SortedMap<u64, (Ballot, Command)> {
     paxos.state.map_or(&paxos.disk.accepted, |state| state.server.accepted())
 }
 
-fn last_learned(paxos: &Instance<PaxosNode>) -> u64 {
+pub(super) fn last_learned(paxos: &Instance<PaxosNode>) -> u64 {
     paxos.state.map_or(paxos.disk.learnt, |state| state.server.promised().1)
 }
 
 /// Returns the learned or else the accepted value. Only the latest learned ones are kept apart from the state machine.
-fn command<'a>(paxos: &Instance<'a, PaxosNode>, instance: u64) -> Option<&'a Command> {
+pub(super) fn command<'a>(paxos: &Instance<'a, PaxosNode>, instance: u64) -> Option<&'a Command> {
     match instance <= last_learned(paxos) {
         true => paxos.state?.server.recent().iter().find(|entry| entry.0 == instance).map(|(_, value)| value),
         false => accepted(paxos).get(&instance).map(|(_, value)| value),

@@ -7,6 +7,7 @@ mod names;
 pub mod protocol;
 mod replica;
 mod state;
+mod subject;
 
 use crate::model::{KindInfo, System};
 

@@ -1,6 +1,7 @@
 //! The state view of PBFT: the three phases of each request, and their quorums.
 
 use crate::common::panels::{command_label, command_matrix};
+use crate::common::state_machine::Command;
 use crate::model::Node;
 use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::{NodeId, SortedMap, Time};
@@ -8,10 +9,11 @@ use crate::sim::{NodeId, SortedMap, Time};
 use super::client::PbftClient;
 use super::protocol::{ByzantineBehavior, PersistentState};
 use super::replica::PbftReplica;
+use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
 
-fn persistent_state<'a>(replica: &Instance<'a, PbftReplica>) -> &'a PersistentState {
+pub(super) fn persistent_state<'a>(replica: &Instance<'a, PbftReplica>) -> &'a PersistentState {
     replica.state.map_or(&replica.disk.0, |state| state.replica.persistent_state())
 }
 
@@ -26,6 +28,11 @@ fn label(scope: &Scope, replica: &Instance<PbftReplica>) -> Label {
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
+    named_panels(scope, command_label).into()
+}
+
+/// Returns the panels of the phases and of the logs.
+pub(super) fn named_panels(scope: &Scope, name: fn(&Scope, &Command) -> String) -> [Panel; 2] {
     let replicas = scope.all::<PbftReplica>();
     let last_proposed = |persistent: &PersistentState| {
         persistent.slots.iter().filter(|(_, slot)| slot.proposal.is_some()).map(|(seq, _)| *seq).max()
@@ -37,7 +44,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             Some((slot, (view, value, _))) => {
                 let prepared = if slot.prepared.is_some() { Fill::Light } else { Fill::Dashed };
                 let fill = if slot.committed.is_some() { Fill::Solid } else { prepared };
-                Some(Chip::new(command_label(scope, value), Hue::nth(*view), fill).with_short_text(format!("v{view}")))
+                Some(Chip::new(name(scope, value), Hue::nth(*view), fill).with_short_text(format!("v{view}")))
             }
             None => (seq <= persistent.executed).then(|| Chip::solid("stable", Hue::Plain).with_short_text("s")),
         }
@@ -55,7 +62,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         };
         let f = replica.config.f;
         let cells = [
-            Chip::light(command_label(scope, value), Hue::nth(*view)),
+            Chip::light(name(scope, value), Hue::nth(*view)),
             count(&slot.prepares, 2 * f),
             count(&slot.commits, 2 * f + 1),
         ];
@@ -72,7 +79,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         cell,
         |replica, seq| Some(&persistent_state(replica).slots.get(&seq)?.proposal.as_ref()?.1),
     );
-    vec![
+    [
         Panel::new(
             "phases",
             PanelPriority::Main,

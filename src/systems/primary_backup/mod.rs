@@ -5,6 +5,7 @@ mod names;
 pub mod protocol;
 mod replica;
 pub(super) mod state;
+mod subject;
 mod view_manager;
 
 use crate::model::{ComponentKind, KindInfo, System};

@@ -262,6 +262,10 @@ impl Server {
     pub fn durable(&self) -> (&State, usize) {
         (&self.durable, self.pending.len())
     }
+    /// Returns the time on the server's clock until which it may serve as primary.
+    pub(super) fn lease_expiry(&self) -> Time {
+        self.lease_expiry
+    }
     /// Returns the heartbeat to send to the manager.
     pub fn report(&self, now: Time) -> Heartbeat {
         let active = if self.is_ready() { self.view_number() } else { 0 };

@@ -7,8 +7,9 @@ use crate::sim::{SortedMap, Time};
 
 use super::protocol::Role;
 use super::replica::KvReplica;
+use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let replicas = scope.all::<KvReplica>();

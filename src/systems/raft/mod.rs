@@ -6,6 +6,8 @@ mod node;
 pub mod protocol;
 mod run_length;
 pub(super) mod state;
+pub(super) mod store_words;
+mod subject;
 
 use crate::model::{KindInfo, System};
 

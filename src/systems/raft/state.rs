@@ -2,6 +2,7 @@
 
 use crate::common::panels::{command_label, command_matrix};
 use crate::common::post::Post;
+use crate::common::state_machine::Command;
 use crate::model::state::{
     Badge, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Panel, PanelPriority, Scope, StateView,
 };
@@ -10,18 +11,23 @@ use crate::sim::{SortedMap, Time};
 
 use super::node::{ELECTION_TIMEOUT_TIMER, RaftNode};
 use super::protocol::{Entry, Log, Message as Raft, Role};
+use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
 
-fn term_hue(term: u64) -> Hue {
+pub(super) fn term_hue(term: u64) -> Hue {
     Hue::nth(term.saturating_sub(1))
 }
 
-fn log<'a>(raft: &Instance<'a, RaftNode>) -> &'a Log {
+pub(super) fn log<'a>(raft: &Instance<'a, RaftNode>) -> &'a Log {
     raft.state.map_or(&raft.disk.log, |state| state.server.log())
 }
 
-fn panels<'a>(scope: &Scope<'a>) -> Vec<Panel> {
+fn panels(scope: &Scope) -> Vec<Panel> {
+    vec![logs_panel(scope, command_label)]
+}
+
+pub(super) fn logs_panel<'a>(scope: &Scope<'a>, name: fn(&Scope, &Command) -> String) -> Panel {
     let compacted = recently_sent(scope);
     let entry_at = |raft: &Instance<'a, RaftNode>, index: u64| {
         log(raft).get(index).or(compacted.get(&index).copied().filter(|_| index <= log(raft).snapshot().index))
@@ -34,7 +40,7 @@ fn panels<'a>(scope: &Scope<'a>) -> Vec<Panel> {
         // The commit index is volatile. Of a server that is down, only the snapshot is known to be committed.
         let commit = raft.state.map_or(snapshot, |state| state.server.commit_index());
         let fill = if index <= commit { Fill::Solid } else { Fill::Dashed };
-        let chip = Chip::new(command_label(scope, &entry.command), term_hue(entry.term), fill);
+        let chip = Chip::new(name(scope, &entry.command), term_hue(entry.term), fill);
         Some(chip.with_short_text(format!("t{}", entry.term)))
     };
     let label = |raft: &Instance<RaftNode>| {
@@ -53,13 +59,13 @@ fn panels<'a>(scope: &Scope<'a>) -> Vec<Panel> {
         cell,
         |raft, index| Some(&entry_at(raft, index)?.command),
     );
-    vec![Panel::new(
+    Panel::new(
         "logs",
         PanelPriority::Main,
         "Replicated logs",
         "solid: committed · dashed: uncommitted · color: term",
         logs,
-    )]
+    )
 }
 
 /// Returns the highest-term entry recently sent for each index. For a compacted index, that is the committed entry.

@@ -1,0 +1,119 @@
+//! The subjects of chain replication's lesson: the values that each server holds, and the updates that it has skipped.
+
+use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, Scope, Subject};
+use crate::model::{Event, Message};
+use crate::sim::NodeId;
+use crate::systems::raft::store_words::{assignment, client_cards, client_event, client_message, command, silence};
+
+use super::master::ChainMaster;
+use super::node::ChainNode;
+use super::protocol::{ChainEvent, Message as Chain, Role, View};
+use super::skipped::SkippedUpdates;
+use super::state::HUE;
+
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "chain-values", cards: |scope| cards(scope, values), message, event },
+    Subject { id: "chain-gaps", cards: |scope| cards(scope, gaps), event: gap_event, ..Subject::NONE },
+];
+
+/// The number of keys that the lesson's clients use.
+const KEYS: u32 = 2;
+
+fn members(scope: &Scope, view: &View) -> String {
+    view.chain.iter().map(|id| scope.name_suffix(*id)).collect::<Vec<_>>().join(" → ")
+}
+
+fn role(server: &Instance<ChainNode>) -> Option<Role> {
+    Some(server.state?.server.role())
+}
+
+fn cards(scope: &Scope, lines: fn(&Scope, &Instance<ChainNode>) -> Vec<CardLine>) -> Vec<Card> {
+    let server = |server: &Instance<ChainNode>| {
+        let headline = match role(server) {
+            Some(Role::Head) => tr!("head"),
+            Some(Role::Middle) => tr!("middle"),
+            Some(Role::Tail) => tr!("tail"),
+            Some(Role::Alone) => tr!("head and tail"),
+            Some(Role::Joining) => tr!("syncing"),
+            Some(Role::Idle) => tr!("not in chain"),
+            None => String::new(),
+        };
+        Card { lines: lines(scope, server), ..Card::new(server.id).headline(headline) }
+    };
+    let master = |master: &Instance<ChainMaster>| {
+        let Some(view) = &master.disk.view else { return Card::new(master.id) };
+        let gauge = silence(scope, master.id, &view.chain, master.config.patience);
+        Card::new(master.id).headline(tr!("chain: {}", members(scope, view))).line(gauge)
+    };
+    let (servers, masters) = (scope.all(), scope.all());
+    servers.iter().map(server).chain(masters.iter().map(master)).chain(client_cards(scope, "kv-client")).collect()
+}
+
+fn values(scope: &Scope, server: &Instance<ChainNode>) -> Vec<CardLine> {
+    let tail =
+        scope.authority::<ChainMaster>().and_then(|master| scope.get::<ChainNode>(master.disk.view.as_ref()?.tail()?));
+    let item = |key: u32| {
+        let value = server.disk.machine.read(key)?;
+        let is_ahead = |tail: &Instance<ChainNode>| {
+            tail.disk.position < server.disk.position && tail.disk.machine.read(key) != Some(value)
+        };
+        // A tail that is still joining has yet to receive what its predecessor committed.
+        let is_pending = tail.as_ref().is_some_and(|tail| tail.disk.held > 0 && is_ahead(tail));
+        let (fill, detail) = if is_pending { (Fill::Dashed, tr!("pending")) } else { (Fill::Solid, tr!("committed")) };
+        Some(CardLine::Item(Chip::new(assignment(scope, key, Some(value)), HUE, fill), detail))
+    };
+    (0..KEYS).filter_map(item).collect()
+}
+
+/// Lists the writes that a server has, as ranges between its gaps.
+fn gaps(scope: &Scope, server: &Instance<ChainNode>) -> Vec<CardLine> {
+    let item = |first: u64, last: u64, is_stored: bool| {
+        let text = if first == last { format!("#{first}") } else { format!("#{first}–{last}") };
+        match is_stored {
+            true => CardLine::Item(Chip::light(text, HUE), tr!("stored")),
+            false => CardLine::Item(Chip::dashed(text, Hue::Bad), tr!("skipped")),
+        }
+    };
+    let (mut lines, mut next) = (Vec::new(), 1);
+    for gap in scope.observer::<SkippedUpdates>().map_or(&[][..], |skipped| skipped.gaps(server.id)) {
+        lines.extend((next < gap.start).then(|| item(next, gap.start - 1, true)));
+        lines.push(item(gap.start, gap.end - 1, false));
+        next = gap.end;
+    }
+    lines.extend((next <= server.disk.position).then(|| item(next, server.disk.position, true)));
+    lines
+}
+
+fn message(scope: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<String> {
+    Some(match message {
+        Message::Kv(message) => client_message(scope, to, message)?,
+        Message::Chain(Chain::Update { value, .. }) => command(scope, value),
+        Message::Chain(Chain::Ack { .. }) => tr!("the tail has it"),
+        Message::Chain(Chain::Hello { .. }) => tr!("did I miss a write?"),
+        Message::Chain(Chain::Appoint { view, .. }) => tr!("chain: {}", members(scope, view)),
+        _ => return None,
+    })
+}
+
+fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
+    let (Event::Chain(event), name) = (event, scope.name(id)) else { return client_event(scope, id, event) };
+    Some(match event {
+        ChainEvent::Formed { view } => tr!("{name} sets the chain to {}", members(scope, view)),
+        ChainEvent::Took { value, .. } if matches!(role(&scope.get(id)?), Some(Role::Tail | Role::Alone)) => {
+            tr!("{name}, the tail, commits {}", command(scope, value))
+        }
+        ChainEvent::Took { value, .. } => tr!("{name} stores {}", command(scope, value)),
+        ChainEvent::Transferred { .. } => tr!("{name} receives a copy of the data"),
+    })
+}
+
+fn gap_event(scope: &Scope, id: NodeId, emitted: &Event) -> Option<String> {
+    match emitted {
+        Event::Chain(ChainEvent::Took { position, .. }) => {
+            let gap = scope.observer::<SkippedUpdates>()?.gaps(id).iter().find(|gap| gap.end == *position)?;
+            Some(tr!("{} stores #{position}, but never got #{}", scope.name(id), gap.start))
+        }
+        Event::Chain(_) => event(scope, id, emitted),
+        _ => None,
+    }
+}
