@@ -1,15 +1,15 @@
 // The public items of a crate: each path, with the names of its fields, variants and methods.
 
 /** @typedef {Map<string, string[]>} Items */
-/** @typedef {{ name: string, inner: Record<string, any> }} Item */
+/** @typedef {{ name: string, attrs: unknown[], inner: Record<string, any> }} Item */
+/** @typedef {{ root: number, index: Record<number, Item> }} Crate rustdoc's JSON */
 
-/**
- * @param {{ root: number, index: Record<number, Item> }} crate rustdoc's JSON
- * @returns {Items}
- */
-export function publicItems({ root, index }) {
-  /** @type {(ids?: number[]) => Item[]} */
-  const lookUp = (ids = []) => ids.map((id) => index[id]).filter(Boolean);
+/** @type {(crate: Crate) => (ids?: number[]) => Item[]} */
+export const lookUpIn = ({ index }) => (ids = []) => ids.map((id) => index[id]).filter(Boolean);
+
+/** @type {(crate: Crate) => Items} */
+export function publicItems(crate) {
+  const lookUp = lookUpIn(crate);
   /** @type {(kind: any) => Item[]} */
   const fields = (kind) => lookUp(kind?.tuple ?? (kind?.plain ?? kind?.struct)?.fields);
 
@@ -21,6 +21,16 @@ export function publicItems({ root, index }) {
     const names = [...fields(kind), ...lookUp(variants), ...lookUp(items), ...methods].map((item) => item.name + (item.inner.function ? "()" : ""));
     return [...names, ...variantFields];
   };
+  return new Map([...publicPaths(crate)].map(([path, item]) => [path, [...new Set(members(item))].sort()]));
+}
+
+/**
+ * Returns the item at each public path. A re-exported item has several paths.
+ * @type {(crate: Crate) => Map<string, Item>}
+ */
+export function publicPaths(crate) {
+  const { root, index } = crate;
+  const lookUp = lookUpIn(crate);
 
   /**
    * Returns the names that a module exports. Its own names shadow those of a glob.
@@ -37,12 +47,12 @@ export function publicItems({ root, index }) {
     return [...own, ...imported.filter(([name]) => own.every(([other]) => other !== name))];
   };
 
-  /** @type {Items} */
+  /** @type {Map<string, Item>} */
   const items = new Map();
   /** @type {(module: Item, prefix: string, parents: Item[]) => void} */
   const visit = (module, prefix, parents) => {
     for (const [name, item] of exportsOf(module, parents)) {
-      items.set(prefix + name + (item.inner.function ? "()" : ""), [...new Set(members(item))].sort());
+      items.set(prefix + name + (item.inner.function ? "()" : ""), item);
       if (item.inner.module) visit(item, `${prefix}${name}::`, [...parents, module]);
     }
   };
