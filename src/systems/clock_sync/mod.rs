@@ -10,6 +10,7 @@ pub mod protocol;
 mod register;
 mod server;
 mod state;
+mod subject;
 
 use crate::model::{Icon, KindInfo, System};
 

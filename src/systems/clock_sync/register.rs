@@ -25,13 +25,13 @@ crate::config! {
 
 #[derive(Clone, Debug, Hash)]
 pub struct StampedRegister {
-    timestamp: Option<Reading>,
-    writer: Option<NodeId>,
+    pub(super) timestamp: Option<Reading>,
+    pub(super) writer: Option<NodeId>,
     accepted: u64,
     /// Writes discarded because of a concurrent write.
     conflicts: u64,
     /// Writes discarded because of clock skew.
-    lost_updates: u64,
+    pub(super) lost_updates: u64,
 }
 
 impl Component for StampedRegister {

@@ -11,8 +11,13 @@ use super::client::TimeClient;
 use super::protocol::ClockSyncEvent;
 use super::server::TimeServer;
 
-pub(super) const VIEW: StateView =
-    StateView { panels, badge, observers: || vec![Box::new(Sampler(sample_offset))], ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    observers: || vec![Box::new(Sampler(sample_offset))],
+    subjects: super::subject::SUBJECTS,
+    ..StateView::NONE
+};
 
 const OFFSET_TRACK: &str = "clock offset";
 
@@ -22,7 +27,7 @@ fn sample_offset(record: &Record, _: &World, tracks: &mut Tracks) {
     }
 }
 
-fn format_signed(micros: i64) -> String {
+pub(super) fn format_signed(micros: i64) -> String {
     format!("{}{}", if micros < 0 { "−" } else { "+" }, format_duration(Micros(micros.unsigned_abs())))
 }
 
@@ -30,7 +35,7 @@ fn format_signed(micros: i64) -> String {
 type Offset = (i64, Option<i64>);
 
 /// Returns a client's offset and error bound in microseconds. A clock that was never set states no bound.
-fn client_offset(node: &Node, now: Time) -> Option<Offset> {
+pub(super) fn client_offset(node: &Node, now: Time) -> Option<Offset> {
     let local = node.clock.read(now);
     let state = node.component::<TimeClient>()?.0?;
     let mut clock = state.client.clock;

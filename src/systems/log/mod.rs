@@ -11,6 +11,7 @@ mod presets;
 mod producer;
 pub mod protocol;
 mod state;
+mod subject;
 pub(crate) mod subscriptions;
 pub(crate) mod topic;
 

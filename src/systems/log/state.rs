@@ -15,24 +15,32 @@ use super::protocol::leader;
 use super::topic::Topic;
 use progress::{PartitionProgress, Progress};
 
-pub(super) const VIEW: StateView =
-    StateView { panels, badge, observers: || vec![Box::new(Progress::default())], ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    observers: || vec![Box::new(Progress::default())],
+    subjects: super::subject::SUBJECTS,
+    ..StateView::NONE
+};
 
 /// The number of records shown before and after a committed offset.
 const OFFSET_WINDOW: (u64, u64) = (3, 6);
 /// A longer lag is drawn as a problem.
 const HIGH_LAG: u64 = 8;
 
-struct PartitionView {
-    row: Row,
-    lag: u64,
+pub(super) struct PartitionView {
+    pub(super) row: Row,
+    pub(super) lag: u64,
+    pub(super) committed: u64,
+    /// The few records around the committed offset that fit on a card.
+    pub(super) near_position: Vec<Chip>,
     /// The color of its owner.
     hue: Hue,
     /// A consumer that believes that it owns the partition, although the coordinator has assigned it to another.
     zombie: Option<NodeId>,
 }
 
-fn partition_name(partition: u32) -> String {
+pub(super) fn partition_name(partition: u32) -> String {
     format!("P{partition}")
 }
 
@@ -62,7 +70,7 @@ fn broker_panels(scope: &Scope) -> Vec<Panel> {
 }
 
 /// The row is labeled with the owner that the coordinator has chosen. The canvas shows what each consumer believes.
-fn view(
+pub(super) fn view(
     scope: &Scope,
     brokers: &[Instance<LogBroker>],
     consumers: &[Instance<LogConsumer>],
@@ -107,7 +115,15 @@ fn view(
     };
     let first = committed.saturating_sub(OFFSET_WINDOW.0).max(start);
     chips.extend((first..end.min(committed + OFFSET_WINDOW.1)).map(record));
-    Some(PartitionView { row: Row::new(label, chips), lag, hue, zombie: zombie.map(|zombie| zombie.id) })
+    let near_position = (committed.saturating_sub(2).max(start)..end.min(committed + 3)).map(record).collect();
+    Some(PartitionView {
+        row: Row::new(label, chips),
+        lag,
+        committed,
+        near_position,
+        hue,
+        zombie: zombie.map(|zombie| zombie.id),
+    })
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {

@@ -33,10 +33,10 @@ crate::config! {
 
 #[derive(Clone, Debug, Hash)]
 pub struct Auditor {
-    protocol: AuditorProtocol,
+    pub(super) protocol: AuditorProtocol,
     /// The number of receives ordered after their sends.
     ordered_transfers: u64,
-    causality_violations: u64,
+    pub(super) causality_violations: u64,
 }
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, Auditor>) -> PortAdapter<'c, 'a, Auditor, BankMessage, AuditorTimer, u64> {

@@ -11,6 +11,7 @@ mod finding;
 mod names;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{Icon, KindInfo, System};
 

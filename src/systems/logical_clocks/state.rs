@@ -9,7 +9,7 @@ use crate::sim::{Micros, NodeId, SortedMap, Time};
 use super::branch::Branch;
 use super::protocol::BankEvent;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
 
 const WINDOW: Micros = Micros::secs(3);
 

@@ -246,7 +246,7 @@ impl PeerState {
         self.update.incarnation = incarnation;
     }
 
-    fn timeout(&self, config: &HeartbeatConfig) -> Micros {
+    pub(super) fn timeout(&self, config: &HeartbeatConfig) -> Micros {
         match config.patience {
             TimeoutPolicy::Missed(periods) => Micros(config.period.0 * u64::from(periods)),
             TimeoutPolicy::Phi(threshold, _, min_deviation) => self.window.timeout(threshold, min_deviation),

@@ -111,7 +111,7 @@ impl MemberConfig {
             reconnect: self.reconnect,
         }
     }
-    fn heartbeat_config(&self) -> heartbeats::HeartbeatConfig {
+    pub(super) fn heartbeat_config(&self) -> heartbeats::HeartbeatConfig {
         let timeout_policy = match self.detector {
             DetectorKind::Phi => TimeoutPolicy::Phi(self.threshold, self.window, self.deviation),
             _ => TimeoutPolicy::Missed(self.missed),

@@ -8,6 +8,7 @@ mod member;
 mod names;
 pub mod phi;
 mod state;
+mod subject;
 pub mod swim;
 
 use crate::model::{KindInfo, System};

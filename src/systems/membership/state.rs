@@ -9,7 +9,7 @@ use crate::sim::{NodeId, Status, Time};
 use super::member::{DetectorKind, Member, RunningDetector};
 use super::swim::MemberStatus;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
 
 fn belief(observer: &Instance<Member>, subject: NodeId) -> Option<MemberStatus> {
     match observer.state?.running.as_ref()? {

@@ -65,7 +65,7 @@ pub struct Consumer {
     /// The message whose effect the ledger is recording, and the queue that it came from.
     pub(super) applying: Option<(ItemId, NodeId)>,
     processed: u64,
-    failed: u64,
+    pub(super) failed: u64,
     pub(in crate::systems) dependencies: Dependencies,
     /// The queues that have been polled since the last job or pause, if there are several.
     polled: SkipIfDefault<Vec<NodeId>>,

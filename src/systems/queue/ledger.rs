@@ -25,6 +25,11 @@ pub struct Effects {
 }
 
 impl Effects {
+    /// Returns how many times a message has taken effect.
+    pub(in crate::systems) fn count(&self, item: ItemId) -> u32 {
+        self.counts.get(&item).copied().unwrap_or(0)
+    }
+
     fn evict_older_half(&mut self) {
         let mut remaining: SortedMap<NodeId, usize> = SortedMap::new();
         self.counts.keys().for_each(|item| *remaining.or_default(producer(*item)) += 1);
@@ -64,7 +69,7 @@ pub struct Ledger {
     durable: Effects,
     /// The messages whose writes are in flight.
     pending_writes: Vec<ItemId>,
-    duplicates: u64,
+    pub(super) duplicates: u64,
 }
 
 impl Ledger {

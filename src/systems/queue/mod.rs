@@ -11,6 +11,7 @@ mod names;
 mod presets;
 pub mod protocol;
 mod state;
+mod subject;
 
 pub(super) use broker::Queue;
 pub(super) use consumer::{Consumer, Timer as WorkerTimer};

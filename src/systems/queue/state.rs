@@ -11,7 +11,7 @@ use super::consumer::Consumer;
 use super::ledger::Ledger;
 use super::protocol::{DeliveryMode, Message as QueueMessage, number, producer};
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let queues = scope.all::<Queue>();
@@ -72,7 +72,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 }
 
 /// Returns the messages of a queue that a consumer has received and not finished.
-fn unfinished(consumer: &Instance<Consumer>, queue: NodeId) -> Vec<ItemId> {
+pub(super) fn unfinished(consumer: &Instance<Consumer>, queue: NodeId) -> Vec<ItemId> {
     let delivered = consumer.node.serving().chain(consumer.node.inbox()).filter_map(|job| match job.message {
         Message::Queue(QueueMessage::Deliver { item, .. }) => Some((*item, job.from)),
         _ => None,

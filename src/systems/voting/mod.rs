@@ -9,6 +9,7 @@ mod outputs;
 pub mod protocol;
 mod sensor;
 pub(super) mod state;
+mod subject;
 mod voter;
 
 pub(super) use sensor::Sensor;

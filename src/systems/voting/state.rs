@@ -17,6 +17,7 @@ pub(super) const VIEW: StateView = StateView {
     panels,
     badge,
     observers: || vec![Box::new(Sampler(sample_values)), Box::new(Outputs::default())],
+    subjects: super::subject::SUBJECTS,
     ..StateView::NONE
 };
 

@@ -30,6 +30,11 @@ impl Partition {
         self.start + self.records.len() as u64
     }
 
+    /// Returns the offset and the ID of each remaining record.
+    pub(in crate::systems::log) fn items(&self) -> impl Iterator<Item = (u64, ItemId)> {
+        (self.start..).zip(self.records.iter(0).map(|record| record.item))
+    }
+
     pub(crate) fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         self.records.add_memory_usage(usage);
     }

@@ -1,0 +1,108 @@
+//! The subject of the voting lesson: each sensor's reading, and each voter's inputs and output.
+
+use crate::model::state::{Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
+use crate::model::{Event, Message, RecordKind};
+use crate::sim::NodeId;
+
+use super::outputs::Outputs;
+use super::protocol::{VoteEvent, VotingRule};
+use super::sensor::Sensor;
+use super::voter::Voter;
+
+pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "votes", cards, event, ..Subject::NONE }];
+
+/// Returns the round, the measured value and the reported value of each recent sample, with its sensor.
+fn samples<'a>(scope: &Scope<'a>) -> impl DoubleEndedIterator<Item = (NodeId, u64, i64, i64)> + use<'a> {
+    scope.events().filter_map(|(_, node, event)| match *event {
+        Event::Vote(VoteEvent::Sensed { round, reading, said }) => Some((node, round, reading, said)),
+        _ => None,
+    })
+}
+
+/// Returns whether a value lies between the readings of the sensors that worked in a round.
+fn is_correct(scope: &Scope, round: u64, value: i64) -> bool {
+    let working = || samples(scope).filter(|(_, other, reading, said)| *other == round && reading == said);
+    working().any(|(.., said)| said <= value) && working().any(|(.., said)| said >= value)
+}
+
+fn cards(scope: &Scope) -> Vec<Card> {
+    let mut cards = Vec::new();
+    for sensor in scope.all::<Sensor>() {
+        let card = Card::new(sensor.id);
+        cards.push(match samples(scope).rfind(|(node, ..)| *node == sensor.id && sensor.state.is_some()) {
+            Some((.., reading, said)) if reading == said => card.headline(said.to_string()),
+            Some((.., said)) => card.headline(said.to_string()).note(tr!("broken"), Hue::Bad),
+            None => card,
+        });
+    }
+    cards.extend(scope.all::<Voter>().iter().map(|voter| voter_card(scope, voter)));
+    cards
+}
+
+/// Shows the latest round for which the voter has an input. Its inputs are sorted, and the chosen one is solid.
+fn voter_card(scope: &Scope, voter: &Instance<Voter>) -> Card {
+    let card = Card::new(voter.id);
+    if voter.state.is_none() {
+        return card;
+    }
+    let (mut round, mut inputs) = (0, Vec::new());
+    for record in scope.records(LOG_WINDOW_DURATION).filter(|record| record.node == voter.id) {
+        let RecordKind::Arrived { message: Message::Sample(sample), .. } = &record.what else { continue };
+        if sample.round > round {
+            (round, inputs) = (sample.round, Vec::new());
+        }
+        if sample.round == round {
+            inputs.insert(inputs.partition_point(|other| *other < sample.value), sample.value);
+        }
+    }
+    if samples(scope).next_back().is_some_and(|(_, latest, ..)| latest > round + 1) {
+        return card.headline("–").note(tr!("gets no value"), Hue::Bad);
+    }
+    let output = output(scope, voter.id, round);
+    let mut card = match output {
+        None => card.headline("…").note(rule_name(voter.config.rule), Hue::Plain),
+        Some(None) => card.headline("–").note(tr!("no majority"), Hue::Bad),
+        Some(Some(value)) => {
+            let is_correct = is_correct(scope, round, value);
+            let verdict = if is_correct { tr!("correct") } else { tr!("wrong") };
+            let note = tr!("{}: {verdict}", rule_name(voter.config.rule));
+            card.headline(value.to_string()).note(note, Hue::Good.bad_if(!is_correct))
+        }
+    };
+    let chip = |value: &i64| {
+        let hue = Hue::Good.bad_if(!is_correct(scope, round, *value));
+        if output == Some(Some(*value)) { Chip::solid(value, hue) } else { Chip::light(value, hue) }
+    };
+    card.lines.push(CardLine::Chips(String::new(), inputs.iter().map(chip).collect()));
+    card
+}
+
+/// Returns the result of a voter's vote in a round, if it has voted.
+fn output(scope: &Scope, voter: NodeId, round: u64) -> Option<Option<i64>> {
+    Some(scope.observer::<Outputs>()?.of(voter).iter().find(|output| output.round == round)?.value)
+}
+
+fn rule_name(rule: VotingRule) -> String {
+    match rule {
+        VotingRule::Exact => tr!("majority"),
+        VotingRule::Median | VotingRule::MidValue => tr!("median"),
+        VotingRule::Mean => tr!("average"),
+    }
+}
+
+fn event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
+    let name = scope.name(node);
+    match *event {
+        Event::Vote(VoteEvent::Sensed { reading, said, .. }) if reading != said => {
+            Some(tr!("{name} reports {said} instead of {reading}"))
+        }
+        Event::Vote(VoteEvent::Heard { .. }) if scope.get::<Voter>(node)?.state?.output.is_none() => {
+            Some(tr!("{name} finds no majority and sends nothing"))
+        }
+        Event::Vote(VoteEvent::Acted { round, value: Some(value) }) => Some(match is_correct(scope, round, value) {
+            true => tr!("{name} acts on {value}, which is correct"),
+            false => tr!("{name} acts on {value}, which is wrong"),
+        }),
+        _ => None,
+    }
+}
