@@ -30,7 +30,7 @@ pub use widget::{
 use crate::sim::{Micros, NodeId, Time, Value, fixed};
 
 use super::registry::VIEWS;
-use super::{KINDS, Message, Node, TimerKind, World, find_kind};
+use super::{Icon, KINDS, Message, Node, TimerKind, World, find_kind};
 
 /// How far back a panel looks in the log.
 pub const LOG_WINDOW_DURATION: Micros = Micros::secs(10);
@@ -128,6 +128,8 @@ pub(crate) struct Badge {
     pub successor: Option<NodeId>,
     /// Hides the component's star, which a reader would take for a leader's.
     pub no_star: bool,
+    /// Replaces the icon of the node's kind.
+    pub icon: Option<Icon>,
 }
 
 impl Badge {
@@ -168,6 +170,8 @@ pub(crate) struct StateView {
     pub badge: BadgeFn,
     /// Returns a label for a message from or to one of the system's nodes, if it replaces the message's own.
     pub message_label: fn(&Message) -> Option<String>,
+    /// Returns a color for such a message, if it replaces the color of the message's family.
+    pub message_hue: fn(&Message) -> Option<Hue>,
     /// Creates the observers that keep what the panels need from the past.
     pub observers: fn() -> Vec<Box<dyn Observer>>,
     /// Finds the [`bottleneck`] of an architecture.
@@ -180,6 +184,7 @@ impl StateView {
         panels: |_| Vec::new(),
         badge: |_, _| None,
         message_label: |_| None,
+        message_hue: |_| None,
         observers: Vec::new,
         bottleneck: |_| None,
         subjects: &[],
@@ -236,6 +241,11 @@ pub(crate) fn badge_of(kind: &str) -> BadgeFn {
 pub(crate) fn message_label(world: &World, ends: [NodeId; 2], message: &Message) -> String {
     let label = ends.into_iter().find_map(|id| (view_of(world.node(id)?.kind).message_label)(message));
     label.unwrap_or_else(|| message.label())
+}
+
+/// Returns the color of a message between two nodes, unless it has the color of its family.
+pub(crate) fn message_hue(world: &World, ends: [NodeId; 2], message: &Message) -> Option<Hue> {
+    ends.into_iter().find_map(|id| (view_of(world.node(id)?.kind).message_hue)(message))
 }
 
 /// Returns the color that a node has on the canvas and in lesson text.

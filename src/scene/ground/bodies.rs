@@ -94,12 +94,8 @@ pub(super) fn draw_body(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node:
         None => (sprite.at, half * 1.1),
     };
     if scene.is_detailed || scene.sprites.len() <= MAX_DETAILED {
-        Icon::for_kind(node.kind, sprite.glyph).draw(
-            layer,
-            at,
-            side,
-            Pen::new(icon_color, (side / 14.0).clamp(1.0, 1.8)),
-        );
+        let icon = badge.and_then(|badge| badge.icon).unwrap_or_else(|| Icon::for_kind(node.kind, sprite.glyph));
+        icon.draw(layer, at, side, Pen::new(icon_color, (side / 14.0).clamp(1.0, 1.8)));
     }
 }
 
