@@ -10,6 +10,7 @@ mod lane;
 mod names;
 pub mod protocol;
 mod state;
+mod subject;
 
 pub(super) use airframe::Airframe;
 pub(super) use flight_computer::FlightComputer;

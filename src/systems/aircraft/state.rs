@@ -1,11 +1,11 @@
 //! The state view of flight control: the attitude indicator, and the vote at each stage.
 
 use crate::model::state::{
-    Badge, Chip, Diagram, Fill, Hue, Instance, LOG_WINDOW_DURATION, Marker, Panel, PanelPriority, Scope, Shape,
-    StateView, Widget,
+    Badge, Chip, Diagram, Fill, Hue, Instance, LOG_WINDOW_DURATION, Marker, Panel, PanelPriority, Sample, Sampler,
+    Scope, Series, Shape, Source, StateView, Tracks, Widget,
 };
-use crate::model::{Message, Node};
-use crate::sim::{NodeId, Time};
+use crate::model::{Message, Node, Record, RecordKind, World};
+use crate::sim::{Micros, NodeId, Time};
 use crate::systems::voting::state::{self as voting, LaneOutput, Voting, readings, stages_diagram};
 
 use super::actuator::Actuator;
@@ -13,11 +13,36 @@ use super::airframe::Airframe;
 use super::flight_computer::FlightComputer;
 use super::lane::InputSelection;
 use super::protocol::{MAX_SAFE_PITCH, degrees, lane};
+use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, message_label, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    message_label,
+    observers: || vec![Box::new(Sampler(sample_pitch))],
+    subjects: SUBJECTS,
+    ..StateView::NONE
+};
 
 /// A lane that is further than this from the median is marked, in thousandths of a degree.
 const OUTLIER_THRESHOLD: u64 = 3_000;
+const PITCH_TRACK: &str = "pitch";
+const PITCH_WINDOW: Micros = Micros::secs(60);
+
+fn sample_pitch(record: &Record, world: &World, tracks: &mut Tracks) {
+    if let RecordKind::Fact(_) = record.what
+        && let Some((Some(airframe), ..)) = world.node(record.node).and_then(|node| node.component::<Airframe>())
+    {
+        tracks.add_to_node(PITCH_TRACK, record, airframe.pitch);
+    }
+}
+
+/// Returns whether the second unit uses the output of the first.
+pub(super) fn is_input(scope: &Scope, from: NodeId, to: NodeId) -> bool {
+    let computer = scope.get::<FlightComputer>(to).map(|unit| unit.config.hears);
+    let selection = computer.or(scope.get::<Actuator>(to).map(|unit| unit.config.hears));
+    selection != Some(InputSelection::Own) || lane(from) == lane(to)
+}
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let commands = scope
@@ -32,13 +57,8 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         .into_iter()
         .filter(|stage| !stage.is_empty())
         .collect();
-    let is_input = |from: NodeId, to: NodeId| {
-        let computer = scope.get::<FlightComputer>(to).map(|unit| unit.config.hears);
-        let selection = computer.or(scope.get::<Actuator>(to).map(|unit| unit.config.hears));
-        selection != Some(InputSelection::Own) || lane(from) == lane(to)
-    };
     let period = scope.authority::<Airframe>().map_or(LOG_WINDOW_DURATION, |airframe| airframe.config.period);
-    let voting = Voting { period, tolerance: OUTLIER_THRESHOLD, is_input: &is_input };
+    let voting = Voting { period, tolerance: OUTLIER_THRESHOLD, is_input: &|from, to| is_input(scope, from, to) };
     let votes = Panel::new(
         "redundancy",
         PanelPriority::Main,
@@ -46,7 +66,21 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         "Pitch, command and deflection · red: outvoted",
         stages_diagram(scope, &stage_outputs, &voting, degrees),
     );
-    scope.all::<Airframe>().first().and_then(attitude_panel).into_iter().chain([votes]).collect()
+    let airframes = scope.all::<Airframe>();
+    let pitch = airframes.first().map(|airframe| pitch_panel(scope, airframe.id));
+    [airframes.first().and_then(attitude_panel), Some(votes), pitch].into_iter().flatten().collect()
+}
+
+fn pitch_panel(scope: &Scope, airframe: NodeId) -> Panel {
+    let samples = scope.samples_of(Source::Node(airframe), &[PITCH_TRACK], PITCH_WINDOW);
+    let points = samples.iter().map(Sample::point).map(|(at, pitch)| (at, pitch / 1e3)).collect();
+    let line = |name: &str, hue, points| Series { name: name.to_owned(), hue, points, is_line: true };
+    let limit = |pitch: i64| {
+        let ends = [scope.ago(PITCH_WINDOW), scope.ago(PITCH_WINDOW) + PITCH_WINDOW];
+        line("safe limit", Hue::Bad, ends.map(|at| (at, pitch as f64 / 1e3)).into())
+    };
+    let series = vec![line("pitch", Hue::Series(0), points), limit(MAX_SAFE_PITCH), limit(-MAX_SAFE_PITCH)];
+    Panel::new("pitch", PanelPriority::Detail, "Pitch of the aircraft", "", scope.plot(PITCH_WINDOW, "°", series))
 }
 
 /// A healthy computer keeps its color, although it is not ready while the pitch is outside the envelope.

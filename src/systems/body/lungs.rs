@@ -12,7 +12,7 @@ use super::protocol::{AlveolarGas, Content, Message as Body, Substance};
 const REST_RESPIRATORY_RATE: f64 = 12.0;
 const REST_BREATH_VOLUME: f64 = 350.0;
 /// The requested ventilation at which a held breath breaks, in ml/min.
-const BREAKING_POINT: u32 = 15_000;
+pub(super) const BREAKING_POINT: u32 = 15_000;
 /// How long the lungs keep breathing without a signal from the brain.
 const SIGNAL_TIMEOUT: Micros = Micros::secs(10);
 
@@ -43,7 +43,7 @@ pub struct Lungs {
     gas: AlveolarGas,
     ledger: LedgerRecorder,
     /// The ventilation that the brain requested, in ml/min, and the time of the request.
-    requested_ventilation: Option<(u32, Time)>,
+    pub(super) requested_ventilation: Option<(u32, Time)>,
     /// The oxygen uptake (µl), carbon dioxide release (µl) and inhaled air (ml) of each recent interval, oldest first.
     history: VecDeque<[u64; 3]>,
 }

@@ -5,12 +5,14 @@
 mod brain;
 mod check;
 mod heart;
+mod icons;
 mod lungs;
 mod metabolism;
 mod names;
 mod organ;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{Icon, KindInfo, System};
 

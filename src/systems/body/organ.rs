@@ -22,7 +22,7 @@ const MAX_GLUCOSE_RELEASE: f64 = 1_500.0;
 const GUT_ABSORPTION_RATE: f64 = 1_000.0;
 const GLUCOSE_PER_OXYGEN: f64 = 0.4;
 /// The muscles' oxygen consumption at rest, in ml/min.
-const REST_MUSCLE_OXYGEN: u32 = 50;
+pub(super) const REST_MUSCLE_OXYGEN: u32 = 50;
 /// The venous urea level above which a kidney increases its clearance, in mg/l.
 const UREA_THRESHOLD: f64 = 118.0;
 
@@ -104,7 +104,7 @@ pub enum Timer {
 pub struct Organ {
     pub(super) tissue: Tissue,
     ledger: LedgerRecorder,
-    vessels: Vessels,
+    pub(super) vessels: Vessels,
     /// The sugar stored in the liver or not yet absorbed by the gut, in µg.
     stored_sugar: u64,
     /// The last value of the `meal` parameter, to detect changes.
@@ -140,9 +140,7 @@ impl Organ {
             }
             OrganKind::Liver => self.step_liver(cx, hormone),
             OrganKind::Kidney => {
-                let urea_level = self.tissue.concentration(Substance::Urea);
-                let clearance = f64::from(config.clears) * self.kidney_workload(cx);
-                let cleared = self.tissue.content.take(Substance::Urea, per_step(urea_level * clearance / 1e3));
+                let cleared = self.tissue.content.take(Substance::Urea, per_step(self.urea_removal(config)));
                 self.ledger.record_consumed(Substance::Urea, cleared);
             }
             OrganKind::Tissue | OrganKind::Pancreas => {}
@@ -172,10 +170,16 @@ impl Organ {
         self.tissue.content.add(Substance::Urea, urea);
     }
 
+    /// Returns the urea that a kidney removes, in mg/min.
+    pub(super) fn urea_removal(&self, config: &OrganConfig) -> f64 {
+        let clearance = f64::from(config.clears) * self.kidney_workload(config);
+        self.tissue.concentration(Substance::Urea) * clearance / 1e3
+    }
+
     /// Returns a kidney's workload factor, from 1 to 1 + `reserve`.
-    fn kidney_workload(&self, cx: &Context<Self>) -> f64 {
+    fn kidney_workload(&self, config: &OrganConfig) -> f64 {
         let load = self.tissue.concentration(Substance::Urea) / UREA_THRESHOLD;
-        load.clamp(1.0, 1.0 + cx.config().reserve)
+        load.clamp(1.0, 1.0 + config.reserve)
     }
 
     fn report(&mut self, cx: &mut Context<Self>) {
@@ -187,7 +191,7 @@ impl Organ {
             self.vessels.flow = config.flow;
         }
         let flow = match config.part {
-            OrganKind::Kidney => (f64::from(self.vessels.flow) * self.kidney_workload(cx)) as u32,
+            OrganKind::Kidney => (f64::from(self.vessels.flow) * self.kidney_workload(config)) as u32,
             _ => self.vessels.flow,
         };
         if let Some(heart) = metabolism::linked_heart(cx) {

@@ -1,17 +1,26 @@
 //! The state view of the body: the oxygen in each organ, and the levels in the blood that are regulated.
 
 use crate::model::state::{
-    Bar, Chip, Diagram, Fill, Hue, Label, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget,
+    Badge, Bar, Chip, Diagram, Fill, Hue, Label, Marker, Panel, PanelPriority, Sampler, Scope, Shape, StateView, Widget,
 };
-use crate::sim::NodeId;
+use crate::model::{Message, MessageRole, Node, WireMessage};
+use crate::sim::{NodeId, Time};
 
 use super::brain::Brain;
 use super::heart::Heart;
 use super::lungs::Lungs;
 use super::organ::{Organ, OrganKind};
-use super::protocol::Substance;
+use super::protocol::{Message as Body, Substance};
+use super::{icons, subject};
 
-pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    message_hue,
+    observers: || vec![Box::new(Sampler(subject::sample_levels))],
+    subjects: subject::SUBJECTS,
+    ..StateView::NONE
+};
 
 /// The right half of a torso with its head, from the top down. Each x is the distance from the middle.
 const OUTLINE: [(f32, f32); 14] = [
@@ -87,6 +96,17 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         body,
     );
     [body].into_iter().chain(brains.first().and_then(|brain| brain.state).map(blood_panel)).collect()
+}
+
+fn badge(node: &Node, _: Time) -> Option<Badge> {
+    let icon = node.component::<Organ>().map(|(_, config, _)| icons::of_organ(config.part));
+    Some(Badge { icon, no_star: true, ..Badge::default() })
+}
+
+/// Colors blood as anatomy books do: red if it is rich in oxygen, and otherwise blue.
+fn message_hue(message: &Message) -> Option<Hue> {
+    let Message::Body(blood @ Body::Blood { .. }) = message else { return None };
+    Some(Hue::Series(if blood.form() == MessageRole::Accept { 3 } else { 0 }))
 }
 
 fn blood_panel(brain: &Brain) -> Panel {

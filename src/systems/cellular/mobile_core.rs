@@ -33,12 +33,12 @@ pub enum Timer {
 
 #[derive(Clone, Debug, Hash)]
 pub struct MobileCore {
-    tower_areas: SortedMap<NodeId, u32>,
-    phone_areas: SortedMap<NodeId, u32>,
+    pub(super) tower_areas: SortedMap<NodeId, u32>,
+    pub(super) phone_areas: SortedMap<NodeId, u32>,
     /// The serving tower of each phone in a call.
     serving_towers: SortedMap<NodeId, NodeId>,
     /// The phones being paged, with the number of attempts so far.
-    paging_attempts: SortedMap<NodeId, u32>,
+    pub(super) paging_attempts: SortedMap<NodeId, u32>,
 }
 
 impl MobileCore {

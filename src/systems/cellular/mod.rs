@@ -8,6 +8,7 @@ mod names;
 mod phone;
 pub mod protocol;
 mod state;
+mod subject;
 mod tower;
 
 use crate::model::{Icon, KindInfo, System};

@@ -21,7 +21,7 @@ const REPORT_INTERVAL: Micros = Micros::ms(800);
 /// The interval between an idle phone's periodic tracking area updates (T3412, about an hour in real networks).
 const PERIODIC_UPDATE_INTERVAL: Micros = Micros::secs(30);
 /// A handover back to the previous tower within this time counts as ping-pong.
-const PING_PONG_WINDOW: Micros = Micros::secs(4);
+pub(super) const PING_PONG_WINDOW: Micros = Micros::secs(4);
 
 crate::config! {
     /// Settings of a phone.

@@ -9,14 +9,15 @@ use crate::sim::{Micros, NodeId, Time};
 
 use super::phone::{CallState, Phone};
 use super::protocol::{CellularEvent, TOWER_SPACING};
+use super::subject::{SUBJECTS, is_ping_pong};
 use super::tower::Tower;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
 
 const CENTER: (f32, f32) = (0.5, 0.5);
 const ROAD_RADIUS: f32 = 0.31;
-/// How long a dropped call stays marked.
-const DROP_MARK_DURATION: Micros = Micros::secs(3);
+/// How long a dropped call or a ping-pong handover stays marked.
+const MARK_DURATION: Micros = Micros::secs(3);
 
 fn polar(turn: f32, radius: f32) -> (f32, f32) {
     // The first tower is at the top left.
@@ -53,17 +54,22 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         width: 1.5,
         dashed: true,
     });
-    let is_drop = |(at, _, event): &(Time, NodeId, &Event)| {
-        *at >= scope.ago(DROP_MARK_DURATION) && matches!(event, Event::Cellular(CellularEvent::Dropped { .. }))
+    let mishap = |(at, phone, event): (Time, NodeId, &Event)| match event {
+        _ if at < scope.ago(MARK_DURATION) => None,
+        Event::Cellular(CellularEvent::Dropped { .. }) => Some((phone, "call dropped")),
+        Event::Cellular(CellularEvent::HandedOver { to, .. }) if is_ping_pong(scope, phone, *to, at) => {
+            Some((phone, "ping-pong"))
+        }
+        _ => None,
     };
-    let dropped: Vec<NodeId> = scope.events().filter(is_drop).map(|(_, phone, _)| phone).collect();
+    let mishaps: Vec<(NodeId, &str)> = scope.events().rev().filter_map(mishap).collect();
     for phone in scope.all::<Phone>() {
         let Some(state) = phone.state else { continue };
         let position = polar(state.position as f32 / (TOWER_SPACING * count as i64) as f32, ROAD_RADIUS - 0.02);
         let serving = towers.iter().position(|tower| Some(tower.id) == state.serving_tower);
         let in_call = state.call_state == CallState::Connected;
         shapes.extend(serving.filter(|_| in_call).map(|index| Shape::line(position, site(index), hue_of(index), 2.0)));
-        let caption = if dropped.contains(&phone.id) { "call dropped" } else { "" };
+        let caption = mishaps.iter().find(|(id, _)| *id == phone.id).map_or("", |(_, caption)| caption);
         let hue = serving.map_or(Hue::Bad, hue_of).bad_if(!caption.is_empty());
         let chip = Chip::new(scope.name_suffix(phone.id), hue, if in_call { Fill::Solid } else { Fill::Light });
         markers.push(Marker::new(position, chip).for_node(phone.id, caption));

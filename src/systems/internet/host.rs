@@ -91,7 +91,7 @@ pub enum Timer {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-enum ClientState {
+pub(super) enum ClientState {
     Idle,
     Resolving { id: u64 },
     Downloading { server: NodeId, connection: u64, receiver: Receiver, started_at: Time, retry_interval: Micros },
@@ -99,17 +99,17 @@ enum ClientState {
 
 #[derive(Clone, Debug, Hash)]
 pub struct Host {
-    state: ClientState,
+    pub(super) state: ClientState,
     /// The ID of the last query or connection.
     last_id: u64,
     /// Each name's address and expiry time.
-    dns_cache: SortedMap<u32, (NodeId, Time)>,
-    sender: Sender,
+    pub(super) dns_cache: SortedMap<u32, (NodeId, Time)>,
+    pub(super) sender: Sender,
     /// On a DNS server, the servers registered for each name and their expiry times.
-    dns_records: SortedMap<u32, Vec<(NodeId, Time)>>,
+    pub(super) dns_records: SortedMap<u32, Vec<(NodeId, Time)>>,
     downloads_completed: u64,
     segments_delivered: u64,
-    downloads_abandoned: u64,
+    pub(super) downloads_abandoned: u64,
     /// The length of the stream that the current download asked for, which a later change of the setting cannot raise.
     requested_size: Unhashed<u32>,
 }

@@ -11,6 +11,7 @@ mod names;
 pub mod protocol;
 mod router;
 mod state;
+mod subject;
 pub mod tcp;
 
 use crate::model::{Icon, KindInfo, System};

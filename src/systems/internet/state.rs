@@ -4,27 +4,35 @@ use crate::model::state::{
     Chip, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Panel, PanelPriority, Row, Sample, Sampler, Scope, Series,
     Source, StateView, Tracks,
 };
-use crate::model::{Record, RecordKind, World};
+use crate::model::{Event, Record, RecordKind, World};
 use crate::sim::NodeId;
 
 use super::host::{Host, HostRole};
+use super::protocol::NetworkEvent;
 use super::router::{Router, RoutingState};
+use super::subject::{DELIVERY_TRACK, SUBJECTS};
 
 pub(super) const VIEW: StateView =
-    StateView { panels, observers: || vec![Box::new(Sampler(sample_window))], ..StateView::NONE };
+    StateView { panels, observers: || vec![Box::new(Sampler(sample))], subjects: SUBJECTS, ..StateView::NONE };
 
 /// The number of destinations and of senders that are shown.
 const MAX_HOSTS: usize = 6;
 const WINDOW_METRIC: &str = "window";
 
-fn sample_window(record: &Record, _: &World, tracks: &mut Tracks) {
-    if let RecordKind::Measure { name: WINDOW_METRIC, value: segments } = record.what {
-        tracks.add_to_node(WINDOW_METRIC, record, segments as i64);
+fn sample(record: &Record, _: &World, tracks: &mut Tracks) {
+    match record.what {
+        RecordKind::Measure { name: WINDOW_METRIC, value: segments } => {
+            tracks.add_to_node(WINDOW_METRIC, record, segments as i64);
+        }
+        RecordKind::Fact(Event::Network(NetworkEvent::Handed { piece, .. })) => {
+            tracks.add_to_node(DELIVERY_TRACK, record, piece.into());
+        }
+        _ => {}
     }
 }
 
 /// Returns the next hop and cost of a router's route to `to`, if it has one. A directly attached host has no next hop.
-fn route(router: &Instance<Router>, to: NodeId) -> Option<(Option<NodeId>, u32)> {
+pub(super) fn route(router: &Instance<Router>, to: NodeId) -> Option<(Option<NodeId>, u32)> {
     let state = router.state?;
     match &state.routing {
         _ if state.hosts.contains_key(&to) => Some((None, 0)),

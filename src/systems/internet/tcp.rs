@@ -178,6 +178,16 @@ impl Flow {
         self.snd_una
     }
 
+    /// Returns the number of segments that were sent and are not yet acknowledged.
+    pub(super) fn unacknowledged(&self) -> u32 {
+        self.snd_max - self.snd_una
+    }
+
+    /// Returns whether the sender has detected a loss that is not yet repaired.
+    pub(super) fn is_repairing(&self) -> bool {
+        self.snd_una < self.loss_handled_until
+    }
+
     fn update_rto(&mut self, rtt: u64, config: &TcpConfig) {
         let (srtt, rttvar) = match self.rtt_estimate {
             None => (rtt, rtt / 2),
@@ -388,6 +398,11 @@ impl Receiver {
     /// Returns the first segment that has not been received.
     pub fn next(&self) -> u32 {
         self.rcv_nxt
+    }
+
+    /// Returns the segments that have arrived after a missing one, in order.
+    pub(super) fn buffered(&self) -> &[u32] {
+        &self.out_of_order
     }
 
     /// Accepts a segment and returns the segments to deliver, in order. The caller then acknowledges

@@ -8,6 +8,7 @@ pub mod handover;
 mod names;
 mod player;
 mod state;
+mod subject;
 mod zone_server;
 
 use crate::model::{Icon, KindInfo, System};

@@ -40,7 +40,7 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 pub struct Player {
     /// The current zone, and the number of the handover into it.
-    zone: Option<(NodeId, u64)>,
+    pub(super) zone: Option<(NodeId, u64)>,
     pub(super) position: (i32, i32),
     items: Rc<[ItemId]>,
     pub(super) visible: Rc<[NodeId]>,

@@ -8,10 +8,12 @@ use crate::model::state::{
 use crate::sim::{Micros, Time};
 
 use super::game::{HEIGHT, WIDTH};
+use super::handover::player_item;
 use super::player::Player;
+use super::subject::{SUBJECTS, characters};
 use super::zone_server::ZoneServer;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
 
 /// The share of the height above the world, where the zone servers are.
 const HEADER_HEIGHT: f32 = 0.26;
@@ -52,34 +54,38 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         });
     }
     ticks.extend(zones[active.len()..].iter().map(|spare| Bar::new(scope.label(spare.id), 0.0, Hue::Plain, "spare")));
+    let characters = characters(scope);
+    let mut note = "Dots are players · hollow: on no zone server";
     for player in scope.all::<Player>() {
         let Some(state) = player.state else { continue };
-        let mut hosts = active
-            .iter()
-            .enumerate()
-            .filter_map(|(index, zone)| Some((index, zone.state?.handover.players().get(&player.id)?)));
-        let (position, chip) = match (hosts.next(), hosts.next()) {
-            (Some((index, avatar)), None) => (avatar.at, Chip::solid("", owner_hue(active[index].node))),
-            (Some((_, avatar)), Some(_)) => (avatar.at, Chip::solid("duplicated", Hue::Bad)),
-            _ => (state.position, Chip::dashed("", Hue::Plain)),
-        };
+        let mut position = state.position;
+        let copies: Vec<_> = characters.iter().filter(|character| character.player == player.id).collect();
+        for copy in &copies {
+            position = copy.avatar.at;
+            let mut chip = Chip::solid("", copy.hue);
+            for twin in characters.iter().filter(|other| copy.shared_item(other).is_some()) {
+                shapes.push(Shape::dashed(to_panel(position), to_panel(twin.avatar.at), Hue::Bad));
+                chip = Chip::solid(scope.name_suffix(player.id), Hue::Bad);
+                note = "Dots are players · a red line joins two holders of one item";
+            }
+            let caption = if copies.len() > 1 { "duplicated" } else { "" };
+            markers.push(Marker::new(to_panel(position), chip).for_node(player.id, caption));
+        }
+        if copies.is_empty() {
+            let is_lost = state.zone.is_some() && !scope.world.carries(player_item(player.id));
+            let chip = if is_lost { Chip::dashed("lost", Hue::Bad) } else { Chip::dashed("", Hue::Plain) };
+            markers.push(Marker::new(to_panel(position), chip).for_node(player.id, ""));
+        }
         if Some(player.id) == scope.selected {
             let visible = state.visible.iter().filter_map(|other| scope.get::<Player>(*other)?.state);
             shapes.extend(
                 visible.map(|other| Shape::line(to_panel(position), to_panel(other.position), Hue::Plain, 1.0)),
             );
         }
-        markers.push(Marker::new(to_panel(position), chip).for_node(player.id, ""));
     }
     let map = Widget::Diagram(Diagram { aspect: (1.6, 3.0), shapes, markers });
     vec![
-        Panel::new(
-            "game-world",
-            PanelPriority::Main,
-            "Game world, split into zones",
-            "Dots are players · hollow: on no zone server",
-            map,
-        ),
+        Panel::new("game-world", PanelPriority::Main, "Game world, split into zones", note, map),
         Panel::new("ticks", PanelPriority::Detail, "Work per tick", "The line is the tick budget", Widget::Bars(ticks)),
     ]
 }

@@ -62,7 +62,7 @@ pub struct ZoneServer {
     /// The duration of the current tick.
     pub(super) tick_duration: Micros,
     visible_sets: Vec<(NodeId, Rc<[NodeId]>)>,
-    states_sent: u64,
+    pub(super) states_sent: u64,
 }
 
 fn port<'c, 'a>(

@@ -8,6 +8,7 @@ mod exchange;
 mod names;
 pub mod protocol;
 mod state;
+mod subject;
 
 use crate::model::{Icon, KindInfo, System};
 

@@ -273,6 +273,15 @@ impl Exchange {
     pub fn busy(&self, neighbor: NodeId) -> usize {
         self.groups.get(&neighbor).map_or(0, |group| group.busy.len())
     }
+    /// Returns the calls on the busy circuits to `neighbor`, each with its circuit's number.
+    pub(super) fn circuits(&self, neighbor: NodeId) -> impl Iterator<Item = (u32, u64)> {
+        let busy = self.groups.get(&neighbor).into_iter().flat_map(|group| group.busy.iter());
+        busy.map(|(cic, circuit)| (*cic, circuit.call))
+    }
+    /// Returns whether this exchange knows a call to be a mass call, and whether to be on an alternate route.
+    pub(super) fn classify(&self, call: u64) -> (bool, bool) {
+        self.calls.get(&call).map_or((false, false), |call| (call.mass_call, call.tried.len() > 1))
+    }
     /// Returns the neighboring exchanges.
     pub fn neighbours(&self) -> impl Iterator<Item = NodeId> {
         self.groups.keys().copied()

@@ -1,18 +1,21 @@
 //! The state view of a telephone network: the busy circuits of each trunk.
 
 use crate::model::state::{
-    Chip, Diagram, Hue, Marker, Panel, PanelPriority, Sampler, Scope, Shape, StateView, Tracks, Widget,
-    point_on_circle, ratio,
+    Chip, Diagram, Hue, Marker, Panel, PanelPriority, Sampler, Scope, Shape, StateView, Tracks, Widget, point_on_circle,
 };
 use crate::model::{Record, World};
 
 use super::exchange::Exchange;
+use super::subject::SUBJECTS;
 
 pub(super) const VIEW: StateView =
-    StateView { panels, observers: || vec![Box::new(Sampler(count_calls))], ..StateView::NONE };
+    StateView { panels, observers: || vec![Box::new(Sampler(count_calls))], subjects: SUBJECTS, ..StateView::NONE };
 
 const CONNECTED: [&str; 2] = ["connected", "mass connected"];
 const BLOCKED: [&str; 2] = ["blocked", "mass blocked"];
+
+/// The uses of a circuit.
+const USES: [(&str, Hue); 3] = [("call", Hue::Series(0)), ("detour", Hue::Caution), ("contest call", Hue::Series(3))];
 
 fn count_calls(record: &Record, world: &World, tracks: &mut Tracks) {
     tracks.count(&CONNECTED, record, world);
@@ -37,18 +40,32 @@ fn panels(scope: &Scope) -> Vec<Panel> {
                 .for_node(exchange.id, ""),
         );
     }
+    let mut is_used = [true, false, false];
     for (a, exchange) in exchanges.iter().enumerate() {
         for (b, other) in exchanges.iter().enumerate().skip(a + 1) {
             let Some(link) = exchange.node.link(other.id) else { continue };
-            let (Some(state), Some(_), false) = (exchange.state, other.state, link.cut) else {
+            let (Some(state), Some(peer), false) = (exchange.state, other.state, link.cut) else {
                 shapes.push(Shape::dashed(position(a), position(b), Hue::Bad));
                 continue;
             };
             let (busy, circuits) = (state.switch.busy(other.id) as u64, u64::from(exchange.config.circuits));
             let hue = Hue::Series(0).bad_if(busy >= circuits);
-            shapes.push(Shape::line(position(a), position(b), hue, 0.6 + 6.0 * ratio(busy, circuits)));
-            let middle = ((position(a).0 + position(b).0) / 2.0, (position(a).1 + position(b).1) / 2.0);
-            markers.push(Marker::new(middle, Chip::light(format!("{busy}/{circuits}"), hue)));
+            let (from, to) = (position(a), position(b));
+            let along = |share: f32| (from.0 + (to.0 - from.0) * share, from.1 + (to.1 - from.1) * share);
+            shapes.push(Shape::line(from, to, Hue::Plain, 0.6));
+            // Each busy circuit is a dash. The dashes leave room for the names at the ends and the count in the middle.
+            let length = 0.56 / circuits.max(busy) as f32;
+            for (index, (_, call)) in state.switch.circuits(other.id).enumerate() {
+                let usage = match [state, peer].map(|end| end.switch.classify(call)) {
+                    [(true, _), _] | [_, (true, _)] => 2,
+                    [(_, true), _] | [_, (_, true)] => 1,
+                    _ => 0,
+                };
+                is_used[usage] = true;
+                let start = 0.14 + length * index as f32 + if 2 * index as u64 >= circuits { 0.16 } else { 0.0 };
+                shapes.push(Shape::line(along(start), along(start + 0.6 * length), USES[usage].1, 6.0));
+            }
+            markers.push(Marker::new(along(0.5), Chip::light(format!("{busy}/{circuits}"), hue)));
         }
     }
     let calls = vec![scope.rate("connected", Hue::Good, &CONNECTED), scope.rate("blocked", Hue::Bad, &BLOCKED)];
@@ -60,6 +77,9 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             "Trunks between telephone exchanges",
             "Busy circuits of each trunk · red: all are busy",
             map,
+        )
+        .with_legend(
+            USES.iter().zip(is_used).filter(|(_, used)| *used).map(|((name, hue), _)| Chip::solid(name, *hue)),
         ),
         Panel::new("calls", PanelPriority::Detail, "Calls", "", scope.rate_plot(calls)),
     ]

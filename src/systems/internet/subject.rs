@@ -1,0 +1,159 @@
+//! The subjects of the internet's lesson: the routes to one server, the segments of a download, and cached names.
+
+use crate::model::state::{
+    Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Source, Subject, format_duration, ratio,
+};
+use crate::model::{Event, Message};
+use crate::sim::{Micros, NodeId};
+
+use super::distance_vector::Message as DistanceVector;
+use super::host::{ClientState, Host, HostRole};
+use super::protocol::{Message as Packet, NetworkEvent, PacketPayload};
+use super::router::Router;
+use super::state::route;
+use super::tcp::Segment;
+
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "route-to-server", cards: route_cards, message, event },
+    Subject {
+        id: "segments",
+        cards: |scope| scope.all().iter().filter_map(|host| segment_card(scope, host)).collect(),
+        message,
+        event,
+    },
+    Subject {
+        id: "names",
+        cards: |scope| scope.all().iter().filter_map(|host| name_card(scope, host)).collect(),
+        message,
+        event,
+    },
+];
+
+/// The segments that a client has delivered.
+pub(super) const DELIVERY_TRACK: &str = "delivery";
+/// A download without a new segment for this long has stalled.
+const STALL: Micros = Micros::secs(1);
+/// How far back a stall can have begun.
+const MAX_STALL: Micros = Micros::secs(40);
+
+/// Returns the server whose routes are shown.
+fn first_server(scope: &Scope) -> Option<NodeId> {
+    scope.all::<Host>().iter().find(|host| host.config.role == HostRole::Server).map(|host| host.id)
+}
+
+fn hops(count: u32) -> String {
+    tr_count!(count, "{} hop", "{} hops")
+}
+
+fn route_cards(scope: &Scope) -> Vec<Card> {
+    let Some(server) = first_server(scope) else { return Vec::new() };
+    let card = |router: &Instance<Router>| {
+        let card = Card::new(router.id);
+        let Some((via, cost)) = route(router, server) else {
+            return card.headline("–").note(tr!("no route"), Hue::Bad);
+        };
+        let next = via.unwrap_or(server);
+        let is_broken = scope.label(next).down || router.node.link(next).is_none_or(|link| link.cut);
+        card.headline(hops(cost.max(1))).note(format!("→ {}", scope.name(next)), Hue::Plain.bad_if(is_broken))
+    };
+    let clients = scope.all::<Host>().into_iter().filter(|host| host.config.role == HostRole::Client);
+    let progress = clients.filter_map(|host| Some(Card { lines: Vec::new(), ..segment_card(scope, &host)? }));
+    scope.all::<Router>().iter().map(card).chain(progress).collect()
+}
+
+fn segment_card(scope: &Scope, host: &Instance<Host>) -> Option<Card> {
+    let (card, state) = (Card::new(host.id), host.state?);
+    if let Some((_, flow)) = state.sender.flows().next() {
+        let (first, count) = (flow.acknowledged(), flow.unacknowledged());
+        let listed = count.min(3);
+        let chips = (first..first + listed).map(|number| Chip::dashed(number, Hue::Series(1)));
+        let more = (count > listed).then(|| Chip::light(format!("+{}", count - listed), Hue::Plain));
+        let card = card.headline(tr!("{} sent", first + count));
+        let card = card.line(CardLine::Chips(String::new(), chips.chain(more).collect()));
+        return Some(match flow.is_repairing() {
+            true => card.note(tr!("resends from {first}"), Hue::Caution),
+            false => card.note(tr!("awaits acks for"), Hue::Plain),
+        });
+    }
+    let ClientState::Downloading { receiver, .. } = &state.state else { return None };
+    let (next, buffered) = (receiver.next(), receiver.buffered());
+    let chip = |number: u32| match number {
+        _ if number < next => Chip::solid(number, Hue::Good),
+        _ if buffered.contains(&number) => Chip::light(number, Hue::Good),
+        _ => Chip::dashed(number, Hue::Plain.bad_if(buffered.last() > Some(&number))),
+    };
+    let first = next.saturating_sub(1);
+    let card = card
+        .headline(tr!("{next} in order"))
+        .line(CardLine::Chips(String::new(), (first..first + 4).map(chip).collect()));
+    let last = scope.samples_of(Source::Node(host.id), &[DELIVERY_TRACK], MAX_STALL).pop();
+    Some(match last.map(|last| scope.now().since(last.at)) {
+        Some(wait) if wait >= STALL => card.note(tr!("stalled for {}", format_duration(wait)), Hue::Bad),
+        _ if !buffered.is_empty() => card.note(tr!("{next} is missing"), Hue::Caution),
+        _ => card.note(tr!("downloading"), Hue::Plain),
+    })
+}
+
+fn name_card(scope: &Scope, host: &Instance<Host>) -> Option<Card> {
+    let card = Card::new(host.id);
+    let points_to = |server: NodeId| format!("→ {}", scope.name(server));
+    Some(match (host.config.role, host.state) {
+        (HostRole::Server, _) => return None,
+        (_, None) => card,
+        (HostRole::Names, Some(state)) => {
+            let live = state.dns_records.values().flatten().filter(|(_, expires_at)| *expires_at > scope.now());
+            let answer = live.map(|(server, _)| *server).min();
+            card.headline(answer.map_or("–".to_owned(), points_to)).note(tr!("current answer"), Hue::Plain)
+        }
+        (HostRole::Client, Some(state)) => {
+            let Some((server, expires_at)) = state.dns_cache.get(&host.config.name).copied() else { return Some(card) };
+            let left = expires_at.max(scope.now()).since(scope.now());
+            let ttl = scope.get::<Host>(NodeId(host.config.names)).map_or(left, |names| names.config.keeps);
+            let text = if left == Micros::ZERO { tr!("expired") } else { tr!("{} s left", left.0.div_ceil(1_000_000)) };
+            let hue = Hue::Plain.bad_if(scope.label(server).down);
+            let card =
+                card.headline(points_to(server)).note(tr!("failed downloads: {}", state.downloads_abandoned), hue);
+            card.line(CardLine::Gauge(Bar::new(Label::default(), ratio(left.0, ttl.0), hue, text)))
+        }
+    })
+}
+
+fn message(scope: &Scope, [from, _]: [NodeId; 2], message: &Message) -> Option<String> {
+    Some(match message {
+        Message::DistanceVector(DistanceVector::Response(distances)) => {
+            let (server, infinity) = (first_server(scope)?, scope.get::<Router>(from)?.config.infinity);
+            let (_, distance) = distances.iter().find(|(host, _)| *host == server)?;
+            format!("{}: {}", scope.name(server), if *distance < infinity { hops(*distance) } else { tr!("no route") })
+        }
+        Message::Internet(Packet::Packet { to, load: payload, .. }) => match *payload {
+            PacketPayload::Segment(Segment::Get { .. }) => tr!("get file from {}", scope.name(*to)),
+            PacketPayload::Segment(Segment::Ack { next, .. }) if next < u32::MAX => tr!("ack, {next} is next"),
+            PacketPayload::Query { .. } => tr!("which server?"),
+            PacketPayload::Answer { address: Some(server), keeps, .. } => {
+                tr!("use {} for {}", scope.name(server), format_duration(Micros::ms(keeps.into())))
+            }
+            _ => return None,
+        },
+        _ => return None,
+    })
+}
+
+fn event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
+    let Event::Network(event) = event else { return None };
+    let name = scope.name(node);
+    Some(match *event {
+        NetworkEvent::Routed { to, via, metric } if Some(to) == first_server(scope) => match via {
+            Some(via) => tr!("{name} now goes via {}: {}", scope.name(via), hops(metric)),
+            None => tr!("{name} drops its route to {}", scope.name(to)),
+        },
+        NetworkEvent::Handed { from, piece, .. } => {
+            let samples = scope.samples_of(Source::Node(node), &[DELIVERY_TRACK], MAX_STALL);
+            let [last, first] =
+                samples.get(samples.iter().rposition(|sample| sample.at < scope.now())?..)?.first_chunk()?;
+            let ends_stall = first.value == i64::from(piece) && first.at.since(last.at) >= STALL;
+            ends_stall.then(|| tr!("{name} at last gets segment {piece} from {}", scope.name(from)))?
+        }
+        NetworkEvent::Abandoned { from } => tr!("{name} gives up waiting for {}", scope.name(from)),
+        _ => return None,
+    })
+}

@@ -1,0 +1,97 @@
+//! The subjects of the game's lesson: the work of a tick, and the characters that each server holds.
+
+use crate::model::state::{
+    Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Subject, format_duration, owner_hue, ratio,
+};
+use crate::model::{Event, Message};
+use crate::sim::{ItemId, NodeId};
+
+use super::game::Message as Game;
+use super::handover::{Avatar, Message as Handover, PlayerEvent};
+use super::zone_server::ZoneServer;
+
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "tick-work", cards: |scope| scope.all().iter().map(tick_card).collect(), message, ..Subject::NONE },
+    Subject { id: "characters", cards: character_cards, message, event },
+];
+
+/// The number of characters on one line of a card.
+const CHARACTERS_PER_LINE: usize = 6;
+
+/// A copy of a player's character on a running server.
+pub(super) struct Character<'a> {
+    pub player: NodeId,
+    pub zone: NodeId,
+    pub hue: Hue,
+    pub avatar: &'a Avatar,
+}
+
+impl Character<'_> {
+    /// Returns an item that another character, or another copy of this one, also holds.
+    pub fn shared_item(&self, other: &Character) -> Option<ItemId> {
+        let is_other = (self.player, self.zone) != (other.player, other.zone);
+        self.avatar.items.iter().copied().find(|item| is_other && other.avatar.items.contains(item))
+    }
+}
+
+pub(super) fn characters<'a>(scope: &Scope<'a>) -> Vec<Character<'a>> {
+    let mut characters = Vec::new();
+    for zone in scope.all::<ZoneServer>() {
+        for (player, avatar) in zone.state.into_iter().flat_map(|state| state.handover.players().iter()) {
+            characters.push(Character { player: *player, zone: zone.id, hue: owner_hue(zone.node), avatar });
+        }
+    }
+    characters
+}
+
+fn tick_card(zone: &Instance<ZoneServer>) -> Card {
+    let Some(state) = zone.state else { return Card::new(zone.id) };
+    let (duration, budget) = (state.tick_duration, zone.config.tick);
+    let hue = owner_hue(zone.node).bad_if(duration > budget);
+    let bar = Bar::new(Label::default(), ratio(duration.0, 2 * budget.0), hue, tr!("{} positions", state.states_sent));
+    let card = Card::new(zone.id).headline(format_duration(duration));
+    let card = card.note(tr_count!(state.handover.players().len(), "{} player", "{} players"), hue);
+    card.line(CardLine::Gauge(Bar { threshold: Some(0.5), ..bar }))
+}
+
+fn character_cards(scope: &Scope) -> Vec<Card> {
+    let characters = characters(scope);
+    let chip = |character: &Character| match characters.iter().any(|other| character.shared_item(other).is_some()) {
+        true => Chip::solid(scope.name_suffix(character.player), Hue::Bad),
+        false => Chip::light(scope.name_suffix(character.player), character.hue),
+    };
+    let card = |zone: &Instance<ZoneServer>| {
+        let chips: Vec<Chip> = characters.iter().filter(|character| character.zone == zone.id).map(chip).collect();
+        let lines = chips.chunks(CHARACTERS_PER_LINE).map(|line| CardLine::Chips(String::new(), line.to_vec()));
+        Card { lines: lines.collect(), ..Card::new(zone.id) }
+    };
+    scope.all().iter().map(card).collect()
+}
+
+fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
+    Some(match message {
+        Message::Game(Game::Update { sees, .. }) => tr!("{} positions", sees.len()),
+        Message::Game(Game::Give { to, .. }) => tr!("item for {}", scope.name(*to)),
+        Message::Handover(Handover::Offer { player, .. }) => tr!("take {}", scope.name(*player)),
+        _ => return None,
+    })
+}
+
+fn event(scope: &Scope, zone: NodeId, event: &Event) -> Option<String> {
+    let name = scope.name(zone);
+    match *event {
+        Event::Player(PlayerEvent::Left { player, to }) if scope.label(to).down => {
+            Some(tr!("{name} sends {} to {}, which is down", scope.name(player), scope.name(to)))
+        }
+        Event::Player(PlayerEvent::Entered { player, .. }) => {
+            let characters = characters(scope);
+            let own = characters.iter().find(|character| (character.player, character.zone) == (player, zone))?;
+            let twin = characters.iter().find(|other| own.shared_item(other).is_some())?;
+            Some(match twin.player == player {
+                true => tr!("{name} recreates {}, who is in {}", scope.name(player), scope.name(twin.zone)),
+                false => tr!("{} and {} now hold the same item", scope.name(player), scope.name(twin.player)),
+            })
+        }
+        _ => None,
+    }
+}
