@@ -13,7 +13,7 @@ use super::schema::{keyword_schema, schema};
 use super::{Condition, Document, Lesson, LessonStep, UnresolvedAction};
 
 pub(crate) use expression::{evaluate, is_true};
-pub use story::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory};
+pub use story::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory, StoryCaption};
 pub use tool::LessonTool;
 
 /// How long a step waits for a condition that does not occur, in seconds of playback.
@@ -311,6 +311,9 @@ impl LessonStep {
         ];
         let hold = self.story.as_ref().and_then(|story| story.hold.as_ref()?.when.as_ref());
         conditions.push(("story.hold.when".to_owned(), hold));
+        let captions = self.story.iter().flat_map(|story| &story.captions).enumerate();
+        conditions
+            .extend(captions.map(|(index, caption)| (format!("story.captions[{index}].when"), Some(&caption.when))));
         conditions.extend(self.values.iter().map(|(name, value)| (format!("values.{name}.time"), value.time.as_ref())));
         for (path, script) in self.scripts() {
             let entries = script.iter().enumerate();
@@ -323,7 +326,7 @@ impl LessonStep {
     pub(crate) fn named_events(&self) -> Vec<String> {
         let mut events: Vec<String> = self.values.values().filter_map(|value| value.event.clone()).collect();
         events.extend(self.story.iter().flat_map(|story| story.events.clone()));
-        for (_, condition) in self.conditions() {
+        for (_, condition) in self.conditions().into_iter().filter(|(path, _)| !path.starts_with("story.")) {
             condition.for_each_leaf(&mut |leaf| {
                 if let Condition::Happened { what, .. } = leaf {
                     events.push(what.clone());

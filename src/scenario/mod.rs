@@ -91,4 +91,4 @@ pub use tree::{MAX_NESTING, Tree};
 
 #[doc(hidden)]
 pub use crate::compat::scenario::*;
-pub use lesson::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory};
+pub use lesson::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory, StoryCaption};

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use crate::model::names::Vocabulary;
-use crate::model::state::message_label;
+use crate::model::state::{message_hue, message_label};
 use crate::model::{Message, MessageRole};
 use crate::sim::{DropReason, InFlightMessage, NodeId, SortedMap, Status, Time};
 
@@ -54,8 +54,11 @@ pub(crate) fn is_reply(message: &Message) -> bool {
 }
 
 /// Returns the colors of a message's dot and of its label.
-pub(super) fn colors(_scene: &Scene, _ends: [NodeId; 2], message: &Message) -> (ColorRole, ColorRole) {
-    (ColorRole::Family(message.family()), ColorRole::FamilyText(message.family()))
+pub(super) fn colors(scene: &Scene, ends: [NodeId; 2], message: &Message) -> (ColorRole, ColorRole) {
+    match message_hue(scene.world, ends, message) {
+        Some(hue) => (ColorRole::from_hue(hue), ColorRole::from_hue(hue)),
+        None => (ColorRole::Family(message.family()), ColorRole::FamilyText(message.family())),
+    }
 }
 
 pub(super) fn label_of(scene: &Scene, flight: &InFlightMessage<Message>) -> String {
@@ -89,7 +92,7 @@ fn draw_followed(scene: &Scene, list: &mut DisplayList) {
             tail: 0.0,
             ink,
             hollow: is_reply(hop.message),
-            arrow: true,
+            arrow: hop.progress < 1.0,
             mark: Mark::None,
             record: hop.record,
         });

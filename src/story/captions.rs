@@ -4,9 +4,9 @@ use crate::model::World;
 use crate::model::names::Vocabulary;
 use crate::model::state::format_duration;
 use crate::scenario::LessonStep;
-use crate::sim::{CompactSort, NodeId, Payload, Time};
+use crate::sim::{CompactSort, NodeId, Payload, SortedMap, Time};
 
-use super::recording::{Hop, Incident, IncidentKind, Recording, Wait};
+use super::recording::{Completion, Hop, Incident, IncidentKind, Recording, Wait, is_client};
 use super::selection::MAX_RARE;
 use super::{Brief, Story};
 
@@ -15,8 +15,6 @@ const MAX_EVIDENCE: usize = 6;
 const MAX_ALIKE: usize = 2;
 /// The most actions among them, so that a long script leaves room for its effects.
 const MAX_ACTIONS: usize = 3;
-/// A longer explanation of a violation is replaced by the name of its property.
-const MAX_CAPTION_CHARS: usize = 64;
 
 /// Where an event is marked on the canvas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,9 +31,8 @@ pub(crate) struct Caption {
     pub text: String,
     /// Its number in the evidence, from 1.
     pub number: Option<usize>,
-    pub places: Vec<Place>,
-    /// What the message carries, if it is about one.
-    pub label: String,
+    /// Each with what the message there carries, if it is about one and no earlier place says so.
+    pub places: Vec<(Place, String)>,
     pub is_fault: bool,
 }
 
@@ -57,6 +54,7 @@ enum Rank {
     Loss,
     Declared,
     Cause,
+    Sentence,
 }
 
 struct Writer<'a> {
@@ -72,11 +70,12 @@ pub(super) fn add(
     world: &World,
     brief: &Brief,
     step: Option<&LessonStep>,
-    request: Option<usize>,
+    (request, is_crowded): (Option<usize>, bool),
 ) {
     let mut writer = Writer { world, brief, candidates: Vec::new() };
     for hop in &story.hops {
-        let wait = hop.timer.map(|timer| recording.timers[timer]).filter(|wait| is_notable(wait, recording));
+        let wait =
+            hop.timer.map(|timer| recording.timers[timer]).filter(|wait| is_notable(wait, recording, story.from));
         if let Some(wait) =
             wait.filter(|wait| story.waits.iter().all(|other| (other.node, other.fired) != (wait.node, wait.fired)))
         {
@@ -87,21 +86,39 @@ pub(super) fn add(
     }
     let threads: Vec<usize> = story.hops.iter().map(|hop| hop.thread).collect();
     let incidents = recording.incidents.iter().filter(|incident| (story.from..=story.to).contains(&incident.at));
-    for incident in incidents.clone().filter(|incident| brief.shows(incident.node, world)) {
+    let sentences: Vec<&Incident> =
+        incidents.clone().filter(|other| other.kind == IncidentKind::Declared && step.is_some()).collect();
+    let mut counts: SortedMap<&str, usize> = SortedMap::new();
+    incidents.clone().for_each(|incident| *counts.or_default(&incident.name) += 1);
+    // What the reader did and what went wrong are told even if their node is hidden.
+    for incident in incidents
+        .clone()
+        .filter(|incident| incident.kind >= IncidentKind::Declared || brief.shows(incident.node, world))
+    {
         let is_followed = recording.locate(incident.record).is_some_and(|(thread, _)| threads.contains(&thread));
-        let is_rare = || incidents.clone().filter(|other| other.name == incident.name).nth(MAX_RARE).is_none();
+        let is_rare = || counts.get(&&*incident.name).is_some_and(|count| *count <= MAX_RARE);
         let declared = step.and_then(|step| step.story.as_ref()).map_or(&[][..], |story| &story.events);
         let is_counted = |name: &str| {
             step.is_none_or(|step| step.values.values().any(|value| value.violations.iter().any(|other| other == name)))
         };
+        let is_described = |own: &Incident| {
+            sentences
+                .iter()
+                .any(|other| other.at == own.at && (other.node == own.node || own.kind == IncidentKind::Violation))
+        };
         let rank = match incident.kind {
             _ if request.is_some() && !is_followed && incident.kind != IncidentKind::Action => continue,
             IncidentKind::Action => Rank::Cause,
+            IncidentKind::Declared if step.is_some() => Rank::Sentence,
+            IncidentKind::Declared => continue,
+            // A sentence of the step replaces what it describes.
+            _ if is_described(incident) => continue,
             IncidentKind::Violation if is_counted(&incident.name) => Rank::Cause,
             IncidentKind::Violation => continue,
             _ if declared.iter().any(|name| Vocabulary::Event.released(name) == *incident.name) => Rank::Declared,
             _ if !is_followed && !is_rare() => continue,
             IncidentKind::Subject if is_followed => Rank::Subject,
+            IncidentKind::Recovery => Rank::FirstHop,
             IncidentKind::Fault | IncidentKind::Milestone => Rank::Subject,
             IncidentKind::Subject | IncidentKind::Measured => Rank::Event,
         };
@@ -110,14 +127,16 @@ pub(super) fn add(
     let mut ended: Vec<usize> = threads.clone();
     ended.compact_sort();
     ended.dedup();
-    for end in ended.iter().filter_map(|thread| recording.threads[*thread].completion).filter(|end| end.at <= story.to)
-    {
+    let is_told = |end: &Completion| end.at <= story.to && (request.is_some() || is_client(world, end.node));
+    for end in ended.iter().filter_map(|thread| recording.threads[*thread].completion).filter(is_told) {
         let (name, latency) = (writer.name(end.node), format_duration(end.latency));
         let text =
             if end.is_failure { tr!("{name}: failed after {latency}") } else { tr!("{name}: done after {latency}") };
         let rank = if end.is_failure { Rank::Loss } else { Rank::FirstHop };
         writer.push(end.at, text, Place::Node(end.node), end.is_failure, rank, "");
     }
+    // A message that was only in flight at the action did not lead to it.
+    writer.candidates.retain(|candidate| candidate.caption.at >= story.from || !is_crowded);
     story.captions = match (request, story.hold) {
         (Some(_), _) => writer.into_all(),
         (None, Some(hold)) => writer.into_evidence(hold),
@@ -125,16 +144,17 @@ pub(super) fn add(
     };
     let arrivals = story.hops.iter().filter(|hop| hop.lost.is_none()).map(|hop| (hop.handled, hop.to));
     let events = story.captions.iter().filter_map(|caption| match caption.places[..] {
-        [Place::Node(node)] => Some((caption.at, node)),
+        [(Place::Node(node), _)] => Some((caption.at, node)),
         _ => None,
     });
     story.changes = arrivals.chain(events).collect();
 }
 
-/// Returns whether a timer is worth watching: a timeout, or another timer that seldom fires.
-fn is_notable(wait: &Wait, recording: &Recording) -> bool {
-    let is_alike = |other: &&Wait| other.name == wait.name;
-    wait.is_continuation || !wait.is_client && recording.timers.iter().filter(is_alike).nth(MAX_RARE / 2).is_none()
+/// Returns whether a timer is worth watching from a time on: a timeout, or a rare timer of which much is still to run.
+fn is_notable(wait: &Wait, recording: &Recording, from: Time) -> bool {
+    let is_rare = || recording.timers.iter().filter(|other| other.name == wait.name).nth(MAX_RARE / 2).is_none();
+    let is_awaited = wait.fired.since(from).0 * 4 >= wait.fired.since(wait.set).0;
+    wait.is_continuation || !wait.is_client && is_awaited && is_rare()
 }
 
 impl Writer<'_> {
@@ -148,7 +168,7 @@ impl Writer<'_> {
     }
 
     fn push(&mut self, at: Time, text: String, place: Place, is_fault: bool, rank: Rank, name: &str) -> &mut Caption {
-        let caption = Caption { at, text, number: None, places: vec![place], label: String::new(), is_fault };
+        let caption = Caption { at, text, number: None, places: vec![(place, String::new())], is_fault };
         self.candidates.push(Candidate { caption, rank, name: name.to_owned() });
         let last = self.candidates.len() - 1;
         &mut self.candidates[last].caption
@@ -156,7 +176,7 @@ impl Writer<'_> {
 
     fn add_wait(&mut self, wait: &Wait) {
         let (name, length) = (self.name(wait.node), format_duration(wait.fired.since(wait.set)));
-        let text = tr!("{name}: {} timer fires after {length}", wait.name);
+        let text = tr!("{name}: {} after {length}", wait.name);
         let rank = if wait.is_continuation { Rank::Wait } else { Rank::FirstHop };
         self.push(wait.fired, text, Place::Node(wait.node), false, rank, wait.name);
     }
@@ -166,7 +186,7 @@ impl Writer<'_> {
         let (name, place) = (hop.message.name(), Place::Hop(hop.from, hop.to));
         if let Some(reason) = hop.lost {
             let text = tr!("“{label}” is lost: {}", reason.sentence(self.world.name(hop.to)));
-            self.push(hop.handled, text, place, true, Rank::Loss, "lost").label.clone_from(label);
+            self.push(hop.handled, text, place, true, Rank::Loss, "lost").places[0].1.clone_from(label);
         } else if hop.waited.0 > hop.ended.unwrap_or(hop.sent).since(hop.sent).0 {
             let text = tr!("“{label}” waits {} in the queue of {to}", format_duration(hop.waited));
             self.push(hop.ended.unwrap_or(hop.sent), text, Place::Node(hop.to), true, Rank::Wait, "queued");
@@ -179,7 +199,8 @@ impl Writer<'_> {
                 && Some(other.sent) < hop.ended
                 && Some(hop.sent) < other.ended
         };
-        let together: Vec<&Hop> = all.iter().filter(crosses_with).collect();
+        let together: Vec<&Hop> =
+            all.iter().filter(|other| other.record == hop.record || crosses_with(other)).collect();
         if together.first().is_some_and(|first| first.record != hop.record) || hop.lost.is_some() && !is_detailed {
             return;
         }
@@ -195,8 +216,13 @@ impl Writer<'_> {
         };
         let is_first = self.candidates.iter().all(|other| other.name != name);
         let caption = self.push(hop.sent, text, place, false, if is_first { Rank::FirstHop } else { Rank::Hop }, name);
-        caption.places.extend(together.iter().skip(1).map(|other| Place::Hop(other.from, other.to)));
-        caption.label = if labels.len() > 1 { String::new() } else { carried };
+        caption.places.clear();
+        for other in together {
+            let is_new = caption.places.iter().all(|(_, label)| *label != other.label);
+            caption
+                .places
+                .push((Place::Hop(other.from, other.to), if is_new { other.label.clone() } else { String::new() }));
+        }
     }
 
     fn add_incident(&mut self, incident: &Incident, rank: Rank) {
@@ -205,14 +231,8 @@ impl Writer<'_> {
         if alike.count() >= if is_violation { 1 } else { MAX_RARE } {
             return;
         }
-        let text = match is_violation && incident.text.chars().count() > MAX_CAPTION_CHARS {
-            true => tr!("{}: “{}” is violated", self.name(incident.node), incident.name),
-            false => incident.text.clone(),
-        };
         let place = incident.peer.map_or(Place::Node(incident.node), |peer| Place::Link(incident.node, peer));
-        let is_fault =
-            is_violation || matches!(&*incident.name, "crashed" | "paused" | "cut" | "slowed" | "removed" | "lying");
-        self.push(incident.at, text, place, is_fault, rank, &incident.name);
+        self.push(incident.at, incident.text.clone(), place, incident.is_fault, rank, &incident.name);
     }
 
     /// Returns every caption but those that would be replaced the moment they appear.
@@ -226,8 +246,11 @@ impl Writer<'_> {
     fn into_evidence(mut self, hold: Time) -> Vec<Caption> {
         self.candidates.retain(|candidate| candidate.caption.at <= hold);
         self.candidates.compact_sort_by_key(|candidate| candidate.caption.at.0);
+        // The last event is the outcome.
+        let last = self.candidates.iter_mut().rfind(|candidate| candidate.rank == Rank::Subject);
+        last.into_iter().for_each(|candidate| candidate.rank = Rank::Declared);
         let mut order: Vec<usize> = (0..self.candidates.len()).collect();
-        order.compact_sort_by_key(|index| Rank::Cause as u32 - self.candidates[*index].rank as u32);
+        order.compact_sort_by_key(|index| Rank::Sentence as u32 - self.candidates[*index].rank as u32);
         let mut chosen: Vec<usize> = Vec::new();
         // A name gets its second place only after every other name has had its first.
         for allowed in 1..=MAX_ALIKE {
@@ -252,7 +275,7 @@ impl Writer<'_> {
         // Within one microsecond, a cause precedes the message that it sends.
         let is_hop = |index: &usize| {
             matches!(self.candidates[*index].rank, Rank::Hop | Rank::FirstHop)
-                && !matches!(self.candidates[*index].caption.places[0], Place::Node(_))
+                && !matches!(self.candidates[*index].caption.places[0].0, Place::Node(_))
         };
         chosen.compact_sort();
         chosen.compact_sort_by_key(|index| self.candidates[*index].caption.at.0 * 2 + u64::from(is_hop(index)));

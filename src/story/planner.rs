@@ -3,7 +3,7 @@
 use crate::model::names::Vocabulary;
 use crate::model::state::{Scope, Subject, message_label};
 use crate::model::{Record, RecordKind, World};
-use crate::scenario::{ConditionWatcher, Experiment, LessonStep};
+use crate::scenario::{ConditionWatcher, Experiment, LessonStep, StoryCaption};
 use crate::sim::{Micros, NodeId, RecordId, Time};
 use crate::timeline::{BranchId, ScriptRunner, Timeline};
 
@@ -86,6 +86,8 @@ pub(crate) struct Planner {
     recording: Option<Recording>,
     /// The records of the latest step.
     records: Vec<Record>,
+    /// The step's captions whose moment is yet to come.
+    captions: Vec<(ConditionWatcher, StoryCaption)>,
     hold_watcher: Option<ConditionWatcher>,
     /// The moment that the step's hold rule has found so far, and the load at that moment.
     hold: Option<(Time, usize)>,
@@ -128,9 +130,11 @@ impl Planner {
             }
         };
         let hold = step.and_then(|step| step.story.as_ref()?.hold.as_ref()?.when.as_ref());
+        let captions = step.into_iter().flat_map(|step| &step.story).flat_map(|story| &story.captions);
         Planner {
             version: (source.branch().id, source.actions().len()),
             timeline: source.copy_before(record_from),
+            captions: captions.map(|caption| (ConditionWatcher::new(&caption.when), caption.clone())).collect(),
             hold_watcher: hold.map(ConditionWatcher::new),
             brief,
             runner,
@@ -207,20 +211,16 @@ impl Planner {
         let (scope, run) = (scope(&self.timeline), self.timeline.run());
         self.records.iter().for_each(|record| recording.observe(record, &scope));
         if let Some(timed) = self.timeline.actions()[applied..self.timeline.applied_count()].last() {
-            recording.note_action(&self.records, timed.act.describe_for(self.timeline.document()));
+            recording.note_action(&self.records, self.timeline.name_action(timed));
         }
-        recording.incidents.extend(run.violations()[violations..].iter().map(|violation| Incident {
-            at: violation.at,
-            node: violation.node,
-            peer: None,
-            record: violation.record,
-            kind: IncidentKind::Violation,
-            name: violation.check.clone(),
-            text: violation.told.to_string(),
-        }));
+        run.violations()[violations..].iter().for_each(|violation| recording.note_violation(violation, &run.world));
         let now = run.world.now();
         if now < self.from {
             return;
+        }
+        let Some(first) = self.records.first() else { return };
+        for (_, caption) in self.captions.extract_if(.., |(watcher, _)| run.meets(watcher, &self.records, self.from)) {
+            recording.note_caption(&caption, first, &run.world);
         }
         if self.hold_watcher.take_if(|watcher| run.meets(watcher, &self.records, self.from)).is_some() {
             self.hold = Some((now, 0));
@@ -270,8 +270,7 @@ impl Planner {
             };
             return recording.incidents.iter().find(is_counted).map_or(end, |violation| violation.at.min(end));
         };
-        let found =
-            if rule.when.is_none() && rule.peak.is_none() { Some(self.from) } else { self.hold.map(|(at, _)| at) };
+        let found = if searches_hold(step) { self.hold.map(|(at, _)| at) } else { Some(self.from) };
         found.map_or(end, |at| end.min(at + rule.wait.unwrap_or_default()))
     }
 
@@ -309,7 +308,7 @@ impl Planner {
             from: interval.start,
             to: interval.end,
             hold,
-            is_hold_found: self.hold.is_some() || hold < result_time,
+            is_hold_found: self.hold.is_some() || !step.is_some_and(searches_hold),
             pace: super::Pace::constant(self.brief.speed),
             hops: followed.iter().map(|hop| recording.hops[*hop].clone()).collect(),
             waits: Vec::new(),
@@ -318,10 +317,15 @@ impl Planner {
             path: request.map(|thread| recording.critical_path(thread)),
             actions: self.timeline.actions().to_vec(),
         };
-        captions::add(&mut story, &recording, world, &self.brief, step, request);
+        captions::add(&mut story, &recording, world, &self.brief, step, (request, is_crowded));
         story.pace = timing::pace(&story, &self.brief, is_crowded);
         Some(story)
     }
+}
+
+/// Returns whether a step's hold is at a moment that the run may never reach.
+fn searches_hold(step: &LessonStep) -> bool {
+    step.story.iter().flat_map(|story| &story.hold).any(|rule| rule.when.is_some() || rule.peak.is_some())
 }
 
 /// Returns how long an experiment can take without another action of the reader.

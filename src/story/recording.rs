@@ -2,7 +2,8 @@
 //!
 //! A *thread* is everything that one event causes, such as a request with its replies. Records link each event to its
 //! cause, but not a timer to the handler that set it, and not a queued request to the reply that frees its slot. A
-//! recording adds those two links from the time at which the timer was set, and from the latency that the client measures.
+//! recording adds those links from the time at which the timer was set, from a message that is sent again unchanged, and
+//! from the latency that the client measures.
 
 mod incidents;
 
@@ -19,6 +20,8 @@ const MAX_RECORDS: usize = 250_000;
 const MAX_HOPS: usize = 40_000;
 /// The number of a thread's latest hops that are searched for a request and its reply.
 const MAX_SEARCHED_HOPS: usize = 64;
+/// The number of the latest hops that are searched for the first copy of a request.
+const MAX_REPEAT_DISTANCE: usize = 512;
 
 /// One message, from its send to its handling.
 #[derive(Clone, Debug)]
@@ -41,7 +44,8 @@ pub(crate) struct Hop {
     pub(super) parent: Option<usize>,
     /// The timer that caused it.
     pub(super) timer: Option<usize>,
-    /// The last leg of the critical path up to its handling.
+    /// The last leg of the critical path up to its send, and up to its handling.
+    leg_at_send: Option<usize>,
     leg: Option<usize>,
 }
 
@@ -151,6 +155,10 @@ pub(super) struct Recording {
 
 fn family(world: &World, id: NodeId) -> Option<Family> {
     Some(find_kind(world.node(id)?.kind)?.family)
+}
+
+pub(super) fn is_client(world: &World, id: NodeId) -> bool {
+    family(world, id) == Some(Family::People)
 }
 
 impl Recording {
@@ -266,6 +274,7 @@ impl Recording {
             thread: position.thread as usize,
             parent: index(position.hop),
             timer: index(position.timer),
+            leg_at_send: index(position.leg),
             leg: index(position.leg),
         });
         Position { hop: self.hops.len() as u32 - 1, timer: NONE, ..position }
@@ -274,6 +283,7 @@ impl Recording {
     fn continue_thread(&mut self, record: &Record, cause: Position, scope: &Scope) -> Position {
         let at = record.at;
         if let Some((to, message, _)) = record.what.as_send() {
+            let cause = self.resume_repeated(record, message, cause, scope.world).unwrap_or(cause);
             let position = match self.is_next_request(record.node, message, cause, scope.world) {
                 true => self.start_thread(record.node, at, None),
                 false => self.add_leg(cause, Spent::Queue, at),
@@ -312,6 +322,31 @@ impl Recording {
         self.threads[thread as usize].hops.iter().rev().take(MAX_SEARCHED_HOPS).map(|hop| &self.hops[*hop])
     }
 
+    /// Returns where a request stands that is sent again, because its first copy got no reply. One timer may repeat
+    /// several requests.
+    fn resume_repeated(
+        &mut self,
+        record: &Record,
+        message: &Message,
+        cause: Position,
+        world: &World,
+    ) -> Option<Position> {
+        let can_repeat = cause.timer != NONE || is_client(world, record.node);
+        (can_repeat && message.form() == MessageRole::Request).then_some(())?;
+        let mut recent = self.hops.iter().rev().take(MAX_REPEAT_DISTANCE);
+        let first = recent.find(|hop| hop.from == record.node && hop.sent < record.at && hop.message == *message)?;
+        let (thread, parent) = (first.thread as u32, field(first.parent));
+        let is_answer =
+            |hop: &Hop| hop.to == record.node && hop.sent > first.sent && hop.message.form() != MessageRole::Refuse;
+        let is_open = self.threads[first.thread].completion.is_none() && !self.latest_hops(thread).any(is_answer);
+        if !is_open || thread == cause.thread {
+            return None;
+        }
+        let position = Position { thread, hop: parent, timer: cause.timer, leg: field(first.leg_at_send) };
+        index(cause.timer).into_iter().for_each(|timer| self.timers[timer].is_continuation = true);
+        Some(self.add_leg(position, Spent::Timeout, record.at))
+    }
+
     /// Returns whether a client or a proxy sends another request because an earlier one has succeeded.
     fn is_next_request(&self, node: NodeId, message: &Message, cause: Position, world: &World) -> bool {
         let Some(reply) = index(cause.hop).filter(|_| cause.timer == NONE).map(|hop| &self.hops[hop]) else {
@@ -347,7 +382,7 @@ impl Recording {
                 _ => None,
             }
         });
-        let is_client = family(world, node) == Some(Family::People);
+        let is_client = is_client(world, node);
         self.timers.push(Wait { node, name, set, fired: record.at, is_continuation: continued.is_some(), is_client });
         let position = match continued {
             Some((setter, spent)) => self.add_leg(setter, spent, record.at),

@@ -13,7 +13,7 @@ use super::recording::{Hop, IncidentKind, Recording, Thread};
 use super::{Brief, RequestPick, timing};
 
 /// The playback time for followed messages, in seconds: if the rest of the traffic needs time too, and otherwise.
-const CROWDED_BUDGET: f64 = 8.5;
+const CROWDED_BUDGET: f64 = 9.5;
 const QUIET_BUDGET: f64 = 11.0;
 /// An interval with more messages than this, besides heartbeats, is crowded.
 const MAX_QUIET_HOPS: usize = 60;
@@ -227,11 +227,19 @@ impl<'a> Selection<'a> {
             .any(|hop| hop.lost.is_some() || hop.message.form() == MessageRole::Refuse)
     }
 
-    /// Follows every message but the heartbeats, if there are some and all fit.
+    /// Follows every message but repeats and heartbeats without an effect, if there are some and all fit.
     fn follow_all(&mut self) -> bool {
-        let hops: Vec<usize> =
-            (0..self.is_visible.len()).filter(|hop| self.is_visible[*hop] && !is_heartbeat(self.hop(*hop))).collect();
-        let fits = !self.is_crowded && !hops.is_empty() && hops.into_iter().all(|hop| self.try_follow(hop));
+        let effects = self.recording.incidents.iter().filter(|incident| incident.kind == IncidentKind::Subject);
+        let effective: Vec<usize> = effects.filter_map(|incident| self.recording.locate(incident.record)?.1).collect();
+        let mut hops: Vec<usize> = Vec::new();
+        for index in (0..self.is_visible.len()).filter(|hop| self.is_visible[*hop] && !self.is_crowded) {
+            let route = |hop: &'a Hop| (hop.from, hop.to, &hop.message, hop.lost);
+            let is_repeat = hops.iter().any(|other| route(self.hop(*other)) == route(self.hop(index)));
+            if !is_repeat && (!is_heartbeat(self.hop(index)) || effective.contains(&index)) {
+                hops.push(index);
+            }
+        }
+        let fits = !hops.is_empty() && hops.into_iter().all(|hop| self.try_follow(hop));
         if !fits {
             self.followed.clear();
             self.demands.clear();
@@ -282,8 +290,8 @@ impl<'a> Selection<'a> {
         for incident in recording.incidents.iter().filter(|incident| self.interval.contains(&incident.at)) {
             let weight = match incident.kind {
                 IncidentKind::Violation => 8,
-                IncidentKind::Milestone | IncidentKind::Subject => 4,
-                IncidentKind::Measured | IncidentKind::Fault | IncidentKind::Action => 2,
+                IncidentKind::Milestone | IncidentKind::Subject | IncidentKind::Declared => 4,
+                IncidentKind::Measured | IncidentKind::Recovery | IncidentKind::Fault | IncidentKind::Action => 2,
             };
             recording
                 .locate(incident.record)

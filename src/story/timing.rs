@@ -9,7 +9,7 @@ use super::{Brief, Goal, Hop, Story};
 /// The longest playback from an action to its result, in seconds, unless the captions need more.
 const EXPERIMENT_SECONDS: f64 = 14.5;
 /// The least time left for the rest of the traffic, and for the waits of a run that has none.
-const CROWD_SECONDS: f64 = 4.0;
+const CROWD_SECONDS: f64 = 3.5;
 const WAITING_SECONDS: f64 = 2.0;
 /// The longest that one wait plays if nothing else happens.
 const MAX_WAIT_SECONDS: f64 = 1.4;

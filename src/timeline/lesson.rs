@@ -80,6 +80,21 @@ impl Timeline {
         &applied[applied.partition_point(|timed| timed.at < start)..]
     }
 
+    /// Describes an action in a few words. The text of the step's button stands for a long first action of its script.
+    pub(crate) fn name_action(&self, timed: &super::TimedAction) -> String {
+        const MAX_CHARS: usize = 44;
+        let description = timed.act.describe_for(&self.document);
+        let scripted =
+            self.run.experiment().filter(|experiment| !experiment.is_off_script() && !experiment.step().only_plays());
+        let button = scripted
+            .filter(|_| self.reader_actions().first() == Some(timed))
+            .and_then(|experiment| experiment.step().action.as_ref());
+        let button = button.filter(|_| {
+            description.chars().count() > MAX_CHARS && self.step_of_lesson().is_some_and(|step| !step.is_fix())
+        });
+        button.map_or(description, |action| tr!("{}", action.label))
+    }
+
     /// Returns the initial values of the parameters that the step lets the reader change, where they are set.
     pub(crate) fn step_parameter_values(&self) -> Vec<(String, Value)> {
         let listed = self.step_of_lesson().map_or(&[][..], LessonStep::parameters);
@@ -141,9 +156,11 @@ impl ScriptRunner {
         self.is_solution
     }
 
-    /// Returns a runner for a copy of the timeline, on which the due time is found anew.
-    pub fn for_copy(&self) -> ScriptRunner {
-        ScriptRunner { due: None, ..*self }
+    /// Returns a runner for a [copy](Timeline::copy_before) of the timeline. It keeps the due time, which counts
+    /// from when the button was pressed.
+    pub fn for_copy(&self, source: &Timeline) -> ScriptRunner {
+        let due = self.due.filter(|(version, _)| *version == (source.branch().id, source.actions().len()));
+        ScriptRunner { due: due.map(|((_, count), due)| ((BranchId(0), count), due)), ..*self }
     }
 
     /// Returns whether the button has been pressed, but the first action is still to come.

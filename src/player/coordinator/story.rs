@@ -90,7 +90,7 @@ impl Player {
         for _ in 0..2 {
             let Some(goal) = self.missing_story() else { break };
             let (brief, pacer) = (self.brief(goal), self.pacer());
-            let start = || Planner::new(&self.timeline, brief, self.guide.attempt.runner.for_copy());
+            let start = || Planner::new(&self.timeline, brief, self.guide.attempt.runner.for_copy(&self.timeline));
             let Planning::Done(story) = self.narrator.plan(goal, pacer, start) else { return true };
             match goal {
                 Goal::Experiment(_) => self.narrator.experiment = story,

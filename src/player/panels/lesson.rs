@@ -139,7 +139,6 @@ pub fn translatable_texts(document: &Document) -> Vec<(String, String)> {
         texts.push(&step.title);
         texts.extend(step.action.iter().map(|action| &*action.label));
         texts.extend(step.texts().into_iter().flat_map(|(_, text)| text.split("\n\n")));
-        texts.extend(step.story.iter().flat_map(|story| story.texts()));
         texts.extend(step.tasks.iter().map(|task| &*task.text));
     }
     let key = |text: &str| parse_markup(text).iter().map(TextSpan::text).collect();
@@ -147,7 +146,9 @@ pub fn translatable_texts(document: &Document) -> Vec<(String, String)> {
     // An exercise has no lesson markup, so each of its paragraphs is its own key.
     let exercise = document.exercise.iter().flat_map(|exercise| [&exercise.task].into_iter().chain(&exercise.hints));
     let paragraphs = exercise.flat_map(|text| text.split("\n\n")).map(|text| (text.to_owned(), text.to_owned()));
-    marked_up.chain(paragraphs).collect()
+    let stories = document.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| &step.story);
+    let pictured = stories.flat_map(|story| story.texts()).map(|text| (text.to_owned(), text.to_owned()));
+    marked_up.chain(paragraphs).chain(pictured).collect()
 }
 
 /// Describes the open step's comparison: the parameter values to run beside the scenario's defaults.

@@ -99,12 +99,11 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
 }
 
 fn pins(caption: &Caption) -> impl Iterator<Item = Pin<'_>> {
-    (0..).zip(&caption.places).map(|(index, place)| {
+    caption.places.iter().map(|(place, label)| {
         let (from, to) = match *place {
             Place::Node(node) => (node, None),
             Place::Hop(from, to) | Place::Link(from, to) => (from, Some(to)),
         };
-        let label = if index == 0 { &caption.label } else { "" };
         let is_hop = matches!(place, Place::Hop(..));
         Pin { number: caption.number.unwrap_or_default(), from, to, is_hop, is_fault: caption.is_fault, label }
     })

@@ -95,7 +95,7 @@ impl StepPanels<'_> {
         let Widget::Plot(plot) = &panel.widget else { return };
         for timed in self.timeline.reader_actions().iter().filter(|timed| timed.at >= plot.from) {
             if panel.bands.iter().all(|band| band.from != timed.at) {
-                let label = timed.act.describe_for(self.timeline.document());
+                let label = self.timeline.name_action(timed);
                 panel.bands.push(Band { from: timed.at, to: timed.at, label });
             }
         }

@@ -17,6 +17,8 @@ schema! {
         pub follow: Vec<FollowRule> [silent],
         /// The events that get a caption and a place in the evidence, whether or not they are followed.
         pub events: Vec<String> [silent],
+        /// Sentences for moments that no event describes. Each is shown, and listed as evidence, only if its moment occurs.
+        pub captions: Vec<StoryCaption> [silent],
         /// The moment that proves the result. Defaults to the first violation that the step counts, or else to the end.
         pub hold: Option<HoldRule> [silent],
         /// The nodes or groups that the result marks. Defaults to the nodes that its values are about.
@@ -82,6 +84,22 @@ schema! {
 }
 
 schema! {
+    /// A sentence about a moment of an experiment.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct StoryCaption {
+        /// The first time after the action that this condition is met.
+        pub when: Condition,
+        /// The sentence, without a full stop. `{node}` is the name of its node.
+        pub text: String,
+        /// The node or group to mark. Defaults to the node whose event met the condition.
+        pub at: Option<String> [silent],
+        /// Whether it reports something that went wrong.
+        pub fault: bool [silent],
+    }
+}
+
+schema! {
     /// A horizontal line on a plot.
     #[derive(Clone, Debug, PartialEq)]
     #[non_exhaustive]
@@ -98,7 +116,8 @@ schema! {
 impl StepStory {
     /// Returns the texts that the picture shows.
     pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
-        self.labels.values().chain(self.lines.iter().map(|line| &line.label)).map(String::as_str)
+        let captions = self.captions.iter().map(|caption| &caption.text);
+        self.labels.values().chain(self.lines.iter().map(|line| &line.label)).chain(captions).map(String::as_str)
     }
 }
 

@@ -15,7 +15,14 @@ impl Document {
         is_known_name: &dyn Fn(&str) -> bool,
         reader: &mut Reader,
     ) {
-        let lengths = [story.follow.len(), story.events.len(), story.mark.len(), story.lines.len(), story.peaks.len()];
+        let lengths = [
+            story.follow.len(),
+            story.events.len(),
+            story.mark.len(),
+            story.lines.len(),
+            story.peaks.len(),
+            story.captions.len(),
+        ];
         if lengths.iter().any(|length| *length > MAX_LIST_LEN) {
             return reader.report_in(ProblemKind::LimitExceeded, "story", &tr!("{MAX_LIST_LEN} is the limit"));
         }
@@ -24,8 +31,9 @@ impl Document {
             reader.report_unknown_in("story.labels", "value", name, &mut step.values.keys().map(String::as_str));
         }
         let ends = story.follow.iter().flat_map(|rule| [&rule.from, &rule.to]).flatten();
+        let captioned = story.captions.iter().flat_map(|caption| &caption.at);
         let peak = story.hold.iter().flat_map(|hold| &hold.peak);
-        for name in ends.chain(peak).chain(&story.mark).filter(|name| !is_known_name(name)) {
+        for name in ends.chain(peak).chain(captioned).chain(&story.mark).filter(|name| !is_known_name(name)) {
             reader.report_unknown_in("story", "node or group", name, &mut self.group_names());
         }
         if story.hold.as_ref().is_some_and(|hold| hold.when.is_some() && hold.peak.is_some()) {

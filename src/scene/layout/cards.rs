@@ -10,9 +10,9 @@ use super::Layout;
 const WIDTHS: [f32; 7] = [230.0, 200.0, 172.0, 148.0, 128.0, 110.0, 92.0];
 const MIN_HEIGHT: f32 = 44.0;
 /// The shares of the preferred height that are tried.
-const HEIGHT_SHARES: [f32; 6] = [1.0, 0.85, 0.72, 0.6, 0.48, 0.36];
+const HEIGHT_SHARES: [f32; 7] = [1.25, 1.0, 0.85, 0.72, 0.6, 0.48, 0.36];
 /// The gap between shapes in different rows or columns, as a share of the canvas, and its limits in pixels.
-const LINK_SHARE: f32 = 0.15;
+const LINK_SHARE: f32 = 0.14;
 const LINK_LENGTHS: (f32, f32) = (26.0, 120.0);
 /// The gap between neighbors that have no link.
 const NEIGHBOR_GAP: f32 = 10.0;
@@ -70,7 +70,7 @@ impl Layout {
                 self.has_room_for_cards(view, room)
             });
             // A card that loses lines says less than one that is narrow.
-            let merit = |half: &Point| half.x * half.y * half.y;
+            let merit = |half: &Point| half.x * half.y * half.y.min(preferred * 0.5);
             best = best.into_iter().chain(fitting).max_by(|a, b| merit(a).total_cmp(&merit(b)));
         }
         self.cards.half_size = best;
@@ -95,19 +95,16 @@ impl Layout {
             let mut others = shapes.iter().enumerate().filter(|(other, _)| *other != index);
             is_inside
                 && others.all(|(_, (other, other_at, other_half, _))| {
+                    let (dx, dy) = ((at.x - other_at.x).abs(), (at.y - other_at.y).abs());
+                    let apart = Point::new(dx - half.x - other_half.x, dy - half.y - other_half.y);
+                    // The share of the line between the centers that is inside a shape.
+                    let inside = |half: &Point| (half.x / dx.max(1e-3)).min(half.y / dy.max(1e-3));
+                    let visible = at.distance(*other_at) * (1.0 - inside(half) - inside(other_half));
                     let is_linked = own.template != other.template || own.has_peers;
-                    let gap = if is_linked {
-                        Point::new(link(room.x), link(room.y) * 0.7)
-                    } else {
-                        Point::new(NEIGHBOR_GAP, NEIGHBOR_GAP)
-                    };
-                    let apart = Point::new(
-                        (at.x - other_at.x).abs() - half.x - other_half.x,
-                        (at.y - other_at.y).abs() - half.y - other_half.y,
-                    );
                     // Many peers also talk across the middle, where there is more room.
-                    let share = if shapes.len() > 4 { 0.5 } else { 1.0 };
-                    apart.x >= (gap.x * share).max(NEIGHBOR_GAP) || apart.y >= (gap.y * share).max(NEIGHBOR_GAP)
+                    let share = if own.template == other.template && shapes.len() > 4 { 0.4 } else { 1.0 };
+                    let needed = share * if dx > dy { link(room.x) } else { link(room.y) * 0.8 };
+                    apart.x.max(apart.y) >= NEIGHBOR_GAP && (!is_linked || visible >= needed)
                 })
         })
     }

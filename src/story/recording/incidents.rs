@@ -1,7 +1,8 @@
 //! The events of a recording that can get a caption.
 
 use crate::model::state::Scope;
-use crate::model::{Record, RecordKind};
+use crate::model::{Record, RecordKind, Violation, World};
+use crate::scenario::StoryCaption;
 use crate::sim::{NodeId, RecordId, Time};
 use crate::trace::{describe_record, kind_name};
 
@@ -9,6 +10,8 @@ use super::Recording;
 
 /// A recording ignores further events after this many, but no action or violation.
 const MAX_EVENTS: usize = 4_000;
+/// A longer explanation of a violation does not fit in a caption, and is replaced by the name of its cause.
+const MAX_EXPLANATION_CHARS: usize = 72;
 
 /// The kinds of incident, from the least important to the most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,8 +22,12 @@ pub(crate) enum IncidentKind {
     Milestone,
     /// An event that the step's subject has words for.
     Subject,
-    /// A crash or a recovery that no action of the run made.
+    /// A node is running again, or was removed.
+    Recovery,
+    /// A crash or a pause that no action of the run made.
     Fault,
+    /// A moment for which the step has a sentence.
+    Declared,
     Action,
     Violation,
 }
@@ -36,9 +43,40 @@ pub(crate) struct Incident {
     /// The released name of its record's kind, or the name of the violated property.
     pub name: std::rc::Rc<str>,
     pub text: String,
+    pub is_fault: bool,
+}
+
+fn is_fault(kind: &RecordKind) -> bool {
+    use RecordKind as R;
+    matches!(
+        kind,
+        R::Crashed { .. }
+            | R::Paused
+            | R::Cut { .. }
+            | R::Held { .. }
+            | R::Removed { .. }
+            | R::Slowed { permille: 1_001.. }
+    )
 }
 
 impl Recording {
+    /// Adds a sentence of the step, whose condition the step that begins with this record has met.
+    pub fn note_caption(&mut self, caption: &StoryCaption, record: &Record, world: &World) {
+        let is_named = |id: &NodeId| caption.at.as_ref().is_none_or(|name| world.matches_target(*id, name));
+        let node =
+            [record.node].into_iter().chain(world.nodes().map(|(id, _)| id)).find(is_named).unwrap_or(record.node);
+        self.incidents.push(Incident {
+            at: record.at,
+            node,
+            peer: None,
+            record: record.id,
+            kind: IncidentKind::Declared,
+            name: caption.text.as_str().into(),
+            text: tr!("{}", caption.text).replace("{node}", world.name(node)),
+            is_fault: caption.fault,
+        });
+    }
+
     pub(super) fn note_incident(&mut self, record: &Record, scope: &Scope) {
         if self.incidents.len() >= MAX_EVENTS {
             return;
@@ -51,8 +89,8 @@ impl Recording {
         let kind = match &record.what {
             _ if words.is_some() => IncidentKind::Subject,
             RecordKind::Fact(event) if event.is_milestone() => IncidentKind::Milestone,
-            RecordKind::Crashed { .. } | RecordKind::Removed { .. } | RecordKind::Paused => IncidentKind::Fault,
-            RecordKind::Booted | RecordKind::Resumed => IncidentKind::Fault,
+            RecordKind::Crashed { .. } | RecordKind::Paused => IncidentKind::Fault,
+            RecordKind::Booted | RecordKind::Resumed | RecordKind::Removed { .. } => IncidentKind::Recovery,
             _ if self.events.iter().any(|event| event == name) => IncidentKind::Measured,
             _ => return,
         };
@@ -65,6 +103,26 @@ impl Recording {
             record: id,
             kind,
             name: name.into(),
+            is_fault: kind == IncidentKind::Fault,
+            text,
+        });
+    }
+
+    pub fn note_violation(&mut self, violation: &Violation, world: &World) {
+        let text = match violation.told.chars().count() <= MAX_EXPLANATION_CHARS {
+            true => violation.told.to_string(),
+            false => tr!("violation at {}: {}", world.name(violation.node), violation.kind.name().replace('-', " ")),
+        };
+        let Violation { at, node, record, .. } = *violation;
+        let name = violation.check.clone();
+        self.incidents.push(Incident {
+            at,
+            node,
+            peer: None,
+            record,
+            kind: IncidentKind::Violation,
+            is_fault: true,
+            name,
             text,
         });
     }
@@ -72,9 +130,11 @@ impl Recording {
     /// Makes the first record of an action an incident. A crash keeps its own sentence.
     pub fn note_action(&mut self, records: &[Record], description: String) {
         let Some(first) = records.first() else { return };
-        let faults = self.incidents.partition_point(|incident| incident.record < first.id);
-        let mut own =
-            self.incidents.extract_if(faults.., |incident| incident.kind == IncidentKind::Fault).collect::<Vec<_>>();
+        let faults = self.incidents.iter().rposition(|incident| incident.record < first.id).map_or(0, |last| last + 1);
+        let mut own = self
+            .incidents
+            .extract_if(faults.., |incident| matches!(incident.kind, IncidentKind::Fault | IncidentKind::Recovery))
+            .collect::<Vec<_>>();
         let text = own.pop().filter(|_| own.is_empty()).map_or(description, |fault| fault.text);
         let is_one_link = records.iter().filter(|record| record.what.link_to().is_some()).count() <= 2;
         let incident = Incident {
@@ -83,6 +143,7 @@ impl Recording {
             peer: first.what.link_to().filter(|_| is_one_link),
             record: first.id,
             kind: IncidentKind::Action,
+            is_fault: is_fault(&first.what),
             name: kind_name(&first.what).into(),
             text,
         };

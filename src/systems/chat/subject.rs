@@ -1,6 +1,6 @@
 //! The chat as its users see it: two phones, and the text of each message on its way.
 
-use crate::model::state::{Card, Scope, Subject};
+use crate::model::state::{Card, Hue, Scope, Subject};
 use crate::model::{Event, Message};
 use crate::sim::NodeId;
 
@@ -9,7 +9,9 @@ use super::protocol::Message as Chat;
 pub(super) const PHONES: Subject = Subject { id: "phones", cards, message, event };
 
 fn cards(scope: &Scope) -> Vec<Card> {
-    super::state::panels(scope).first().map(|conversation| conversation.cards()).unwrap_or_default()
+    let phones = super::state::panels(scope).first().map(|conversation| conversation.cards()).unwrap_or_default();
+    // Being online is not worth a line.
+    phones.into_iter().map(|card| if card.hue == Hue::Good { card.note("", Hue::Plain) } else { card }).collect()
 }
 
 fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {

@@ -13,7 +13,7 @@ pub(super) const SUBJECTS: &[Subject] = &[
         cards: |scope| scope.all().iter().map(|replica| likes_card(scope, replica)).collect(),
         message: |_, _, message| Some(likes(state_in(message)?)),
         event: |scope, id, event| {
-            merged(scope, id, event).map(|state| tr!("{} now shows {}", scope.name(id), likes(state)))
+            recounted(scope, id, event).map(|state| tr!("{} now shows {}", scope.name(id), likes(state)))
         },
     },
     Subject {
@@ -21,7 +21,7 @@ pub(super) const SUBJECTS: &[Subject] = &[
         cards: |scope| scope.all().iter().map(|replica| entries_card(scope, replica)).collect(),
         message: |scope, _, message| Some(entries(scope, state_in(message)?)),
         event: |scope, id, event| {
-            merged(scope, id, event)
+            recounted(scope, id, event)
                 .map(|state| tr!("{} merges: {} = {}", scope.name(id), entries(scope, state), likes(state)))
         },
     },
@@ -52,6 +52,16 @@ fn merged<'a>(scope: &Scope<'a>, id: NodeId, event: &Event) -> Option<&'a State>
     let is_local =
         latest.any(|record| matches!(record.what, RecordKind::Fact(Event::Updated { .. }) | RecordKind::Booted));
     scope.get::<CrdtReplica>(id).filter(|_| !is_local).map(|replica| &*replica.disk.state)
+}
+
+/// Like [`merged`], if the merge has changed the replica's count.
+fn recounted<'a>(scope: &Scope<'a>, id: NodeId, event: &Event) -> Option<&'a State> {
+    let state = merged(scope, id, event)?;
+    let previous = scope.events().rev().find_map(|(at, node, event)| match event {
+        Event::Merged { shown, .. } if node == id && at < scope.now() => Some(shown.counter),
+        _ => None,
+    });
+    (previous != Some(state.counter.value())).then_some(state)
 }
 
 fn likes(state: &State) -> String {

@@ -54,7 +54,7 @@ fn coordinator_card(scope: &Scope, coordinator: &Instance<TxCoordinator>) -> Car
 /// Returns the sum of a bank's accounts, and the change that its prepared transfers would make.
 fn balance(bank: &Instance<TxParticipant>) -> (i64, i64) {
     let opening = i64::from(bank.config.accounts) * i64::from(bank.config.opening);
-    let (committed, prepared) = bank.state.map_or(bank.disk, |state| state.protocol.durable()).changes();
+    let (committed, prepared) = bank.state.map_or_else(|| bank.disk.changes(), |state| state.protocol.changes());
     (opening + committed, prepared)
 }
 

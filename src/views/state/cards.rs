@@ -15,6 +15,9 @@ const LINE: f32 = 26.0;
 const PADDING: f32 = 5.0;
 /// A low card shrinks its parts to this share before it drops any.
 const MIN_SCALE: f32 = 0.66;
+/// A card of this width enlarges them up to that share.
+const ROOMY_WIDTH: f32 = 170.0;
+const MAX_SCALE: f32 = 1.25;
 /// The number of bubbles that a screen has room for, and the most lines of any card.
 const SCREEN_LINES: usize = 6;
 const MAX_LINES: usize = 7;
@@ -47,7 +50,7 @@ pub(crate) fn draw_card(frame: &CardFrame, card: Option<&Card>, layer: &mut Laye
     let fixed = TITLE + headline + if note.is_empty() { 0.0 } else { NOTE } + PADDING;
     let wanted =
         fixed + card.lines.len().min(if card.headline.is_empty() { SCREEN_LINES } else { MAX_LINES }) as f32 * LINE;
-    let scale = (area.height / wanted).clamp(MIN_SCALE, 1.0);
+    let scale = (area.height / wanted).clamp(MIN_SCALE, if area.width >= ROOMY_WIDTH { MAX_SCALE } else { 1.0 });
     let font = |size: f32, weight, color| Font { size: (size * scale.sqrt()).round(), weight, color, halo: false };
     let mut rest = area.inset(if area.width < 120.0 { 4.0 } else { 8.0 }, PADDING * 0.5 * scale);
     let take = |rest: &mut Rect, height: f32| {
@@ -57,6 +60,9 @@ pub(crate) fn draw_card(frame: &CardFrame, card: Option<&Card>, layer: &mut Laye
     };
     let title = take(&mut rest, TITLE);
     fit_text(painter, title.center(), Anchor::Middle, font(13.0, 600, ColorRole::Text), title.width, &frame.title);
+    if card.lines.is_empty() {
+        take(&mut rest, ((area.height / scale - wanted) * 0.5).max(0.0));
+    }
     if headline > 0.0 {
         let row = take(&mut rest, HEADLINE);
         let color = if frame.is_down { ColorRole::Muted } else { ColorRole::Text };

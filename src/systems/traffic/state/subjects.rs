@@ -2,7 +2,7 @@
 
 use crate::common::request::Message as Request;
 use crate::model::state::{Bar, Card, CardLine, Hue, Instance, Label, Scope, Subject, format_duration, ratio};
-use crate::model::{ComponentKind, Message};
+use crate::model::{ComponentKind, Message, Record, RecordKind};
 use crate::sim::{Micros, NodeId};
 
 use super::super::cache::Cache;
@@ -20,8 +20,9 @@ const MAX_COPIES: usize = 3;
 fn copies(scope: &Scope) -> Vec<Card> {
     let caches = scope.all().into_iter().map(|cache| cache_card(scope, &cache));
     let database = |server: &Instance<Server>| {
-        let queries = server.node.queue_len() as u32 + server.node.occupancy().busy();
-        server_card(server).headline(tr_count!(queries, "{} query", "{} queries"))
+        let is_query = |record: &&Record| record.node == server.id && matches!(record.what, RecordKind::Arrived { .. });
+        let queries = scope.records(Micros::secs(1)).filter(is_query).count();
+        server_card(server).headline(tr_count!(queries, "{} query in 1 s", "{} queries in 1 s"))
     };
     caches.chain(scope.all().iter().map(database)).collect()
 }
@@ -64,7 +65,7 @@ fn cache_message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> O
     let is_cache = |id| scope.world.node(id).is_some_and(|node| node.kind == Cache::KIND);
     Some(match message {
         Message::Request(Request::Request { about, .. }) if about.write.0 => return None,
-        Message::Request(Request::Request { about, .. }) if is_cache(from) => tr!("miss: query key {}", about.key),
+        Message::Request(Request::Request { about, .. }) if is_cache(from) => tr!("query key {}", about.key),
         Message::Request(Request::Request { about, .. }) => tr!("get key {}", about.key),
         Message::Request(Request::Response { .. }) if is_cache(to) => tr!("fresh value"),
         Message::Request(Request::Response { .. }) => tr!("value"),

@@ -178,8 +178,10 @@ pub trait ParticipantPort: Port<Message = Message, Timer = ParticipantTimer, Wri
 impl<P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>> ParticipantPort for P {}
 
 impl Participant {
-    pub(crate) fn durable(&self) -> &ParticipantLog {
-        &self.log
+    /// Like [`ParticipantLog::changes`], including the transactions whose records are not yet on disk.
+    pub(crate) fn changes(&self) -> (i64, i64) {
+        let prepared = self.prepared.values().flat_map(|open| &open.changes).map(|change| change.amount);
+        (self.log.changes().0, prepared.sum())
     }
 
     /// Starts or restarts from the log. Call [`Participant::start`] next.
