@@ -81,7 +81,7 @@ pub enum Timer {
 
 /// The phase of a rollout.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-enum Phase {
+pub(super) enum Phase {
     /// No rollout is in progress.
     #[default]
     Idle,
@@ -95,7 +95,7 @@ enum Phase {
 
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Deployer {
-    phase: Phase,
+    pub(super) phase: Phase,
     /// The old version's group, known once one of its servers has been seen.
     pub(super) old_group: Option<u32>,
     fleet_size: usize,
@@ -143,13 +143,16 @@ impl Deployer {
 
     /// Returns the new version's counters for this rollout.
     fn rollout_counters(&self, cx: &Context<Self>) -> RequestCounters {
-        let mut total = self.terminated_counters.clone();
         let new_group = self.old_group.map(|old| old + 1);
-        for peer in cx.peers().iter().filter(|peer| Some(peer.template) == new_group) {
-            if let Some(counters) = self.ready.get(&peer.id) {
-                total.served += counters.served;
-                total.failed += counters.failed;
-            }
+        self.counters_of(&|id| cx.peers().iter().any(|peer| peer.id == id && Some(peer.template) == new_group))
+    }
+
+    /// Returns the same counters, given which servers run the new version.
+    pub(super) fn counters_of(&self, is_new: &dyn Fn(NodeId) -> bool) -> RequestCounters {
+        let mut total = self.terminated_counters.clone();
+        for (_, counters) in self.ready.iter().filter(|(id, _)| is_new(**id)) {
+            total.served += counters.served;
+            total.failed += counters.failed;
         }
         total.since(&self.baseline)
     }

@@ -6,6 +6,7 @@ mod names;
 mod operator;
 pub mod protocol;
 mod state;
+mod subject;
 pub mod telemetry;
 
 use crate::model::{Icon, KindInfo, System};

@@ -2,20 +2,36 @@
 
 use crate::model::names::choice_name;
 use crate::model::state::{
-    Bar, Chip, Diagram, Fill, Grid, Hue, Instance, Label, Marker, Panel, PanelPriority, Row, Scope, Shape, StateView,
-    Widget, format_percent, ratio,
+    Bar, Chip, Diagram, Fill, Grid, Hue, Instance, Label, Marker, Panel, PanelPriority, Row, Sample, Sampler, Scope,
+    Shape, Source, StateView, Tracks, Widget, format_percent, ratio,
 };
-use crate::model::{Event, Message, Node, RecordKind};
+use crate::model::{Event, Message, Node, Record, RecordKind, World};
 use crate::sim::{FieldType, Micros, NodeId, SortedMap};
 
 use super::deployer::Deployer;
-use super::investigator::Investigator;
+use super::investigator::{Investigator, TelemetrySource};
 use super::operator::{Lifecycle, Operator, SenderState};
 use super::protocol::OperationsEvent;
+use super::subject::SUBJECTS;
+use super::telemetry::Message as Telemetry;
 
-pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
+pub(super) const VIEW: StateView =
+    StateView { panels, subjects: SUBJECTS, observers: || vec![Box::new(Sampler(count_reports))], ..StateView::NONE };
 
 const ERROR_RATE_WINDOW: Micros = Micros::secs(3);
+const REPORT_WINDOW: Micros = Micros::secs(60);
+const LOG_LINES: &str = "error log lines";
+const FAILED_SPANS: &str = "failed spans";
+
+/// Counts the failures that each service reports to its monitor.
+fn count_reports(record: &Record, world: &World, tracks: &mut Tracks) {
+    let track = match &record.what {
+        RecordKind::Sent { message: Message::Telemetry(Telemetry::Failed { .. }), .. } => LOG_LINES,
+        RecordKind::Sent { message: Message::Telemetry(Telemetry::Span { failed: true, .. }), .. } => FAILED_SPANS,
+        _ => return,
+    };
+    tracks.add_to_group(track, record, world, 1);
+}
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let rollout = scope.all::<Deployer>().into_iter().take(1).flat_map(|deployer| rollout_panels(scope, &deployer));
@@ -119,6 +135,18 @@ fn service_graph_panel(scope: &Scope, investigator: &Instance<Investigator>) -> 
     };
     let (counts, investigation) =
         (response_counts(scope), investigator.state.and_then(|state| state.investigation.as_ref()));
+    let tools = investigator.config.tools.to_value().to_string();
+    let (track, note) = match investigator.config.tools {
+        TelemetrySource::Logs => {
+            (Some(LOG_LINES), tr!("Error log lines per service, last 60 s · red line: failing calls"))
+        }
+        TelemetrySource::Traces => {
+            (Some(FAILED_SPANS), tr!("Failed spans per service, last 60 s · red line: failing calls"))
+        }
+        _ => (None, tr!("Error rate per service and call · telemetry: {}", choice_name("tools", &tools))),
+    };
+    let root_cause =
+        scope.events().rfind(|(.., event)| matches!(event, Event::Operations(OperationsEvent::Blamed { wrong: true })));
     let (mut shapes, mut markers) = (Vec::new(), Vec::new());
     for (index, service) in services.iter().enumerate() {
         let id = service.0;
@@ -133,20 +161,23 @@ fn service_graph_panel(scope: &Scope, investigator: &Instance<Investigator>) -> 
         }
         let (requests, errors) = total(counts.iter().filter(|((server, _), _)| *server == id));
         let name = scope.world.group(id);
-        let chip = match errors {
+        let group = Source::Group(service.1.template);
+        let reports = track.map(|track| Sample::total(&scope.samples_of(group, &[track], REPORT_WINDOW)));
+        let chip = match (reports, errors) {
             _ if scope.label(id).down => Chip::dashed(name, Hue::Bad),
-            0 => Chip::light(name, Hue::Good),
+            (Some(0), _) => Chip::light(name, Hue::Plain),
+            (Some(count), _) => Chip::solid(format!("{name} {count}"), Hue::Bad).with_short_text(name),
+            (None, 0) => Chip::light(name, Hue::Good),
             _ => Chip::solid(tr!("{name} {}", format_percent(ratio(errors, requests))), Hue::Bad).with_short_text(name),
         };
         let caption = match investigation {
             Some(investigation) if investigation.inspecting == Some(id) => "examining",
             Some(investigation) if investigation.cleared.contains(&id) => "cleared",
+            None if root_cause.is_some_and(|(_, node, _)| node == id) => "root cause",
             _ => "",
         };
         markers.push(Marker::new(position(index), chip).for_node(id, caption));
     }
-    let tools = investigator.config.tools.to_value().to_string();
-    let note = tr!("Error rate per service and call · telemetry: {}", choice_name("tools", &tools));
     Panel::new(
         "service-graph",
         PanelPriority::Overview,
