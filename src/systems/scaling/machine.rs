@@ -80,7 +80,7 @@ pub(super) struct Job {
 pub(super) struct BusyCore {
     job: Job,
     /// The change sent to the directory, once the parallel part is done.
-    change: Option<Change>,
+    pub(super) change: Option<Change>,
     /// The time needed to apply that change.
     serial_time: Micros,
 }

@@ -12,6 +12,7 @@ pub mod protocol;
 mod replica_set;
 mod shared_state;
 mod state;
+mod subject;
 
 pub(super) use autoscaler::Autoscaler;
 pub(super) use machine::MulticoreMachine;

@@ -8,7 +8,7 @@ use super::autoscaler::{Autoscaler, ScalingMetric, is_scalable};
 use super::machine::MulticoreMachine;
 use super::replica_set::is_workload;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let machines = machines_panel(scope);

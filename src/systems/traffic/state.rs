@@ -3,6 +3,8 @@
 mod caches;
 mod databases;
 mod load;
+mod requests;
+mod shards;
 mod subjects;
 mod tail;
 mod tasks;
@@ -31,7 +33,7 @@ pub(super) const VIEW: StateView = StateView {
 };
 
 fn count_requests(record: &Record, world: &World, tracks: &mut Tracks) {
-    tracks.count(&["arrivals", "retries", "hits", "misses"], record, world);
+    tracks.count(&["arrivals", "retries", "hits", "misses", "keys moved"], record, world);
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
@@ -85,9 +87,12 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
         return Some(if is_limiter { badge.caption(tr!("limit {}/s", PlainNumber(config.limit))) } else { badge });
     }
     if let Some((cache, ..)) = node.component::<Cache>() {
-        let Cache { hits, misses, .. } = cache?;
-        let badge = Badge::default().caption(tr!("{} hits overall", format_percent(ratio(*hits, hits + misses))));
-        return Some(badge.colored_if(node.has_peer_of_kind(LoadBalancer::KIND), owner_hue(node)));
+        let Cache { cache, hits, misses, .. } = cache?;
+        if node.has_peer_of_kind(LoadBalancer::KIND) {
+            let held = tr_count!(cache.entries.len(), "holds {} key", "holds {} keys");
+            return Some(Badge::default().caption(held).colored(owner_hue(node), false));
+        }
+        return Some(Badge::default().caption(tr!("{} hits overall", format_percent(ratio(*hits, hits + misses)))));
     }
     let (waiting, busy) = (node.queue_len(), node.occupancy().busy());
     let (busy, cores) = (busy + node.blocked, node.machine.cores);

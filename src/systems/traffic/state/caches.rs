@@ -2,16 +2,17 @@
 
 use crate::common::balancing::BalancingPolicy;
 use crate::common::panels::RingSection;
-use crate::common::ring::{HashRing, hash_key, jump, to_turn_fraction};
+use crate::common::ring::{HashRing, PARTS_PER_BILLION, hash_key, jump, remainders_moved, to_turn_fraction};
 use crate::model::ComponentKind;
 use crate::model::state::{
     Bar, Chip, Fill, Hue, Instance, Label, Panel, PanelPriority, Ring, Scope, Widget, family_hue, format_duration,
-    format_percent, owner_hue, ratio,
+    owner_hue, ratio,
 };
-use crate::sim::{Micros, NodeId, SortedMap};
+use crate::sim::{Micros, NodeId, SortedMap, fixed};
 
 use super::super::cache::Cache;
 use super::super::load_balancer::LoadBalancer;
+use super::shards::newcomer;
 
 /// The number of keys that are drawn on the ring, and of entries that are listed.
 const DRAWN_KEYS: usize = 36;
@@ -78,6 +79,12 @@ fn entries_panel(scope: &Scope, cache: &Instance<Cache>, rank: PanelPriority) ->
     )
 }
 
+/// Formats a share in parts per billion with two digits, as a lesson quotes it.
+fn format_share(parts: u64) -> String {
+    let percent = parts as f64 * 100.0 / PARTS_PER_BILLION as f64;
+    format!("{}%", fixed(percent, u32::from(percent < 9.95)).trim_end_matches(".0"))
+}
+
 /// Returns the ring and the shares of a load balancer that chooses by key.
 fn sharding_panels(scope: &Scope, balancer: &Instance<LoadBalancer>) -> Option<[Panel; 2]> {
     let policy = balancer.config.choice;
@@ -87,8 +94,9 @@ fn sharding_panels(scope: &Scope, balancer: &Instance<LoadBalancer>) -> Option<[
     }
     let servers: Vec<NodeId> = balancer.state?.calls.chooser.servers().collect();
     let down = servers.iter().copied().find(|id| scope.label(*id).down);
-    let focus = scope.selected.filter(|id| servers.contains(id)).or(down).or(servers.last().copied())?;
-    let others: Vec<NodeId> = servers.iter().copied().filter(|id| *id != focus).collect();
+    let joined = newcomer(scope, &servers);
+    let focus = scope.selected.filter(|id| servers.contains(id)).or(down).or(joined);
+    let others: Vec<NodeId> = servers.iter().copied().filter(|id| Some(*id) != focus).collect();
     let ring =
         |servers: &[NodeId]| HashRing::new(if on_ring { servers } else { &[] }, balancer.config.choosing.virtual_nodes);
     let (ring_with, ring_without) = (ring(&servers), ring(&others));
@@ -106,7 +114,20 @@ fn sharding_panels(scope: &Scope, balancer: &Instance<LoadBalancer>) -> Option<[
     let owners: Vec<Option<NodeId>> = (0..SAMPLE_KEYS).map(|key| owner(&ring_with, &servers, key)).collect();
     let moves = |key: u64| owners[key as usize] != owner(&ring_without, &others, key);
     let share = |predicate: &dyn Fn(u64) -> bool| {
-        ratio((0..SAMPLE_KEYS).filter(|key| predicate(*key)).count() as u64, SAMPLE_KEYS)
+        (0..SAMPLE_KEYS).filter(|key| predicate(*key)).count() as u64 * PARTS_PER_BILLION / SAMPLE_KEYS
+    };
+    let parts = match on_ring {
+        true => ring_with.shares(&servers),
+        false => servers.iter().map(|id| share(&|key| owners[key as usize] == Some(*id))).collect(),
+    };
+    let moved = format_share(match policy {
+        BalancingPolicy::Remainder => remainders_moved(&others, &servers).0,
+        _ => servers.iter().zip(&parts).find(|(id, _)| Some(**id) == focus).map_or(0, |(_, parts)| *parts),
+    });
+    let center = match focus {
+        None => vec![tr!("Largest share: {}", format_share(*parts.iter().max()?))],
+        Some(id) if focus == joined => vec![tr!("{moved} of keys moved"), tr!("when {} joined", scope.name(id))],
+        Some(id) => vec![tr!("{} of keys move", moved), tr!("without {}", scope.name(id))],
     };
     let section = RingSection::new(&ring_with, balancer.config.choosing.virtual_nodes, 0.0);
     let key = |key: u64| {
@@ -115,22 +136,26 @@ fn sharding_panels(scope: &Scope, balancer: &Instance<LoadBalancer>) -> Option<[
     };
     let fill = |id: NodeId| match scope.label(id).down {
         true => Fill::Dashed,
-        false if id == focus => Fill::Solid,
+        false if Some(id) == focus => Fill::Solid,
         false => Fill::Light,
     };
     let ring = Ring {
         tokens: section.tokens(|id, _| Chip::new(scope.name_suffix(id), hue(id), fill(id))),
         keys: (0..SAMPLE_KEYS).filter_map(key).take(DRAWN_KEYS).collect(),
-        center: vec![tr!("{} of keys move", format_percent(share(&moves))), tr!("without {}", scope.name(focus))],
+        center,
     };
-    let shares: Vec<(NodeId, f32)> =
-        servers.iter().take(32).map(|id| (*id, share(&|key| owners[key as usize] == Some(*id)))).collect();
-    let bar = |&(id, share): &(NodeId, f32)| Bar {
+    let shares: Vec<(NodeId, u64)> = servers.iter().copied().zip(parts).take(32).collect();
+    let bar = |&(id, share): &(NodeId, u64)| Bar {
         threshold: Some(0.5),
-        ..Bar::new(scope.label(id), share * servers.len() as f32 / 2.0, hue(id), format_percent(share))
+        ..Bar::new(
+            scope.label(id),
+            ratio(share * servers.len() as u64, 2 * PARTS_PER_BILLION),
+            hue(id),
+            format_share(share),
+        )
     };
-    let entry = |&(id, share): &(NodeId, f32)| {
-        Chip::new(format!("{} {}", scope.name(id), format_percent(share)), hue(id), fill(id))
+    let entry = |&(id, share): &(NodeId, u64)| {
+        Chip::new(format!("{} {}", scope.name(id), format_share(share)), hue(id), fill(id))
     };
     let rank = if scope.has_kind(Cache::KIND) { PanelPriority::Main } else { PanelPriority::Detail };
     let (title, note) = match on_ring {

@@ -8,10 +8,17 @@ use crate::sim::{Micros, NodeId};
 use super::super::cache::Cache;
 use super::super::server::Server;
 use super::load::LONG_QUEUE;
+use super::{requests, shards};
 
 pub const SUBJECTS: &[Subject] = &[
     Subject { id: "copies", cards: copies, message: cache_message, ..Subject::NONE },
     Subject { id: "load", cards: |scope| scope.all().iter().map(server_card).collect(), ..Subject::NONE },
+    Subject { id: "outcomes", cards: requests::cards, message: requests::message, ..Subject::NONE },
+    Subject { id: "attempts", message: requests::message, ..Subject::NONE },
+    Subject { id: "held-keys", cards: shards::held_keys, message: cache_message, ..Subject::NONE },
+    Subject { id: "owned-keys", cards: shards::owned_keys, message: cache_message, ..Subject::NONE },
+    Subject { id: "hot-keys", cards: shards::hot_keys, message: cache_message, ..Subject::NONE },
+    Subject { id: "key-requests", message: cache_message, ..Subject::NONE },
 ];
 
 /// The number of a cache's copies that its card lists.
