@@ -1,9 +1,9 @@
 //! The subjects of chain replication's lesson: the values that each server holds, and the updates that it has skipped.
 
 use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, Scope, Subject};
-use crate::model::{Event, Message};
+use crate::model::{Event, Message, OpPhase};
 use crate::sim::NodeId;
-use crate::systems::raft::store_words::{assignment, client_cards, client_event, client_message, command, silence};
+use crate::systems::raft::store_words::{assignment, client_cards, client_message, client_step, command, silence};
 
 use super::master::ChainMaster;
 use super::node::ChainNode;
@@ -13,7 +13,9 @@ use super::state::HUE;
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "chain-values", cards: |scope| cards(scope, values), message, event },
-    Subject { id: "chain-gaps", cards: |scope| cards(scope, gaps), event: gap_event, ..Subject::NONE },
+    Subject { id: "chain-gaps", cards: |scope| cards(scope, gaps), event, ..Subject::NONE },
+    Subject { id: "chain-reads", cards: |scope| cards(scope, values), message, event: read_event },
+    Subject { id: "chain-messages", message, event, ..Subject::NONE },
 ];
 
 /// The number of keys that the lesson's clients use.
@@ -49,9 +51,12 @@ fn cards(scope: &Scope, lines: fn(&Scope, &Instance<ChainNode>) -> Vec<CardLine>
     servers.iter().map(server).chain(masters.iter().map(master)).chain(client_cards(scope, "kv-client")).collect()
 }
 
+fn tail<'a>(scope: &Scope<'a>) -> Option<Instance<'a, ChainNode>> {
+    scope.get(scope.authority::<ChainMaster>()?.disk.view.as_ref()?.tail()?)
+}
+
 fn values(scope: &Scope, server: &Instance<ChainNode>) -> Vec<CardLine> {
-    let tail =
-        scope.authority::<ChainMaster>().and_then(|master| scope.get::<ChainNode>(master.disk.view.as_ref()?.tail()?));
+    let tail = tail(scope);
     let item = |key: u32| {
         let value = server.disk.machine.read(key)?;
         let is_ahead = |tail: &Instance<ChainNode>| {
@@ -96,24 +101,31 @@ fn message(scope: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<Str
 }
 
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
-    let (Event::Chain(event), name) = (event, scope.name(id)) else { return client_event(scope, id, event) };
+    let (Event::Chain(event), name) = (event, scope.name(id)) else { return None };
     Some(match event {
         ChainEvent::Formed { view } => tr!("{name} sets the chain to {}", members(scope, view)),
         ChainEvent::Took { value, .. } if matches!(role(&scope.get(id)?), Some(Role::Tail | Role::Alone)) => {
             tr!("{name}, the tail, commits {}", command(scope, value))
         }
-        ChainEvent::Took { value, .. } => tr!("{name} stores {}", command(scope, value)),
+        ChainEvent::Took { .. } => return None,
         ChainEvent::Transferred { .. } => tr!("{name} receives a copy of the data"),
     })
 }
 
-fn gap_event(scope: &Scope, id: NodeId, emitted: &Event) -> Option<String> {
-    match emitted {
-        Event::Chain(ChainEvent::Took { position, .. }) => {
-            let gap = scope.observer::<SkippedUpdates>()?.gaps(id).iter().find(|gap| gap.end == *position)?;
-            Some(tr!("{} stores #{position}, but never got #{}", scope.name(id), gap.start))
-        }
-        Event::Chain(_) => event(scope, id, emitted),
-        _ => None,
+/// Describes the first read of a value that the tail lacks, and a read that returns less than an earlier one did.
+fn read_event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
+    let (OpPhase::Ok, key, value, true) = client_step(event)? else { return None };
+    let (name, version) = (scope.name(id), scope.version_number(key, value));
+    let steps = || scope.events().rev().filter_map(|(_, node, event)| Some((node, client_step(event)?)));
+    let read = |(_, (step, other, value, is_read))| {
+        if step == OpPhase::Ok && other == key && is_read { scope.version_number(key, value) } else { None }
+    };
+    let before = steps().skip_while(|(node, (step, ..))| *node != id || *step != OpPhase::Invoke);
+    if let Some(newer) = before.filter_map(read).max().filter(|newer| Some(*newer) > version) {
+        return Some(tr!("{name} reads {}, after {newer} was read", assignment(scope, key, value)));
     }
+    let is_first = steps().filter(|step| read(*step) == version).count() == 1;
+    let committed = scope.version_number(key, tail(scope)?.disk.machine.read(key));
+    (is_first && version > committed)
+        .then(|| tr!("{name} reads {}, which the tail lacks", assignment(scope, key, value)))
 }

@@ -55,11 +55,6 @@ fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
 }
 
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
-    let (Event::Election(event), name) = (event, scope.name(id)) else { return None };
-    Some(match event {
-        ElectionEvent::Called { .. } => tr!("{name} starts an election"),
-        ElectionEvent::Aside { of: Some(candidate) } => tr!("{name} yields to {}", scope.name(*candidate)),
-        ElectionEvent::Coordinates { .. } => tr!("{name} declares itself leader"),
-        _ => return None,
-    })
+    matches!(event, Event::Election(ElectionEvent::Coordinates { .. }))
+        .then(|| tr!("{} declares itself leader", scope.name(id)))
 }

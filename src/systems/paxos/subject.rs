@@ -13,7 +13,7 @@ use super::state::{accepted, command, last_learned};
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "paxos-lists", cards: |scope| cards(scope, list_card), message, event },
-    Subject { id: "paxos-ballots", cards: |scope| cards(scope, ballot_card), message, event },
+    Subject { id: "paxos-ballots", cards: |scope| cards(scope, ballot_card), message, event: ballot_event },
 ];
 
 /// Names a client's request. Each client orders its own dish, and its later orders are numbered.
@@ -68,7 +68,7 @@ fn promise_card(scope: &Scope, paxos: &Instance<PaxosNode>) -> Card {
 }
 
 fn ballot_card(scope: &Scope, paxos: &Instance<PaxosNode>) -> Card {
-    let chosen = Chip::solid(tr!("{} chosen so far", last_learned(paxos)), Hue::Good);
+    let chosen = Chip::solid(tr!("#{} chosen", last_learned(paxos)), Hue::Good);
     promise_card(scope, paxos).line(CardLine::Item(chosen, String::new()))
 }
 
@@ -108,13 +108,25 @@ fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<
     })
 }
 
+fn ballot_event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
+    let Event::Paxos(PaxosEvent::Promised { ballot }) = event else { return None };
+    (ballot.node == id).then(|| tr!("{} starts ballot {}", scope.name(id), ballot.round))
+}
+
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
-    let (name, dish) = (scope.name(id), |value: &Command| order(scope, value).text);
-    let Event::Paxos(event) = event else { return None };
-    Some(match event {
-        PaxosEvent::Promised { ballot } if ballot.node == id => tr!("{name} starts ballot {}", ballot.round),
-        PaxosEvent::Proposed { instance, value, .. } => tr!("{name} proposes {} for position {instance}", dish(value)),
-        PaxosEvent::Learnt { instance, value } => tr!("{name} learns that position {instance} is {}", dish(value)),
-        _ => return None,
-    })
+    let (Event::Paxos(event), name) = (event, scope.name(id)) else { return None };
+    let elsewhere = |is_match: &dyn Fn(&PaxosEvent) -> bool| {
+        scope.events().any(|(_, node, other)| node != id && matches!(other, Event::Paxos(other) if is_match(other)))
+    };
+    match event {
+        PaxosEvent::Proposed { value, .. } => {
+            let is_adopted =
+                elsewhere(&|other| matches!(other, PaxosEvent::Proposed { value: first, .. } if first == value));
+            is_adopted.then(|| tr!("{name} adopts {}, another node’s write", order(scope, value).text))
+        }
+        PaxosEvent::Learnt { instance, value } if !elsewhere(&|other| other == event) => {
+            Some(tr!("{name} gets {} chosen for position {instance}", order(scope, value).text))
+        }
+        _ => None,
+    }
 }

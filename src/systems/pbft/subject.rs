@@ -5,9 +5,7 @@ use crate::common::state_machine::Command;
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
 use crate::model::{ComponentKind, Event, Message, OpPhase, RecordKind};
 use crate::sim::NodeId;
-use crate::systems::raft::store_words::{
-    assignment, client_cards, client_event, client_message, client_step, command, log_cards,
-};
+use crate::systems::raft::store_words::{assignment, client_cards, client_message, client_step, command, log_cards};
 
 use super::client::PbftClient;
 use super::protocol::{ByzantineBehavior, Message as Pbft, PbftEvent, digest_of};
@@ -20,7 +18,7 @@ pub(super) const SUBJECTS: &[Subject] = &[
         id: "pbft-phases",
         cards: |scope| with_roles(scope, named_panels(scope, command)[0].cards()),
         message,
-        event,
+        event: |_, _, _| None,
     },
     Subject {
         id: "pbft-order",
@@ -28,6 +26,7 @@ pub(super) const SUBJECTS: &[Subject] = &[
         message,
         event,
     },
+    Subject { id: "pbft-roles", cards: |scope| scope.all().iter().map(role_card).collect(), message, event },
 ];
 
 fn role_card(replica: &Instance<PbftReplica>) -> Card {
@@ -78,7 +77,7 @@ fn reply_cards(scope: &Scope) -> Vec<Card> {
                             if chip.text == card.headline && hue == Hue::Bad {
                                 card = card.note(tr!("fooled"), hue);
                             }
-                            card.lines.push(CardLine::Item(chip, scope.name(from).to_owned()));
+                            card.lines.push(CardLine::Item(chip, tr!("from {}", scope.name_suffix(from))));
                         }
                     }
                     break;
@@ -114,18 +113,18 @@ fn reply_event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
         (OpPhase::Ok, key, value, true) if is_forged(scope, key, value) => {
             Some(tr!("{} accepts {}, which is false", scope.name(id), assignment(scope, key, value)))
         }
-        _ => client_event(scope, id, event),
+        _ => None,
     }
 }
 
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
     let (Event::Pbft(event), name) = (event, scope.name(id)) else { return None };
     Some(match event {
-        PbftEvent::Executed { seq, value, .. } => tr!("{name} executes {} as #{seq}", command(scope, value)),
         PbftEvent::Changes { .. } => tr!("{name} votes to replace the primary"),
         PbftEvent::Enters { .. } if scope.get::<PbftReplica>(id)?.state?.replica.is_primary() => {
             tr!("{name} takes over as primary")
         }
+        PbftEvent::Enters { .. } => tr!("{name} follows the new primary"),
         _ => return None,
     })
 }

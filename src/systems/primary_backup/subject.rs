@@ -1,5 +1,6 @@
 //! The subjects of primary-backup's lesson: the latest writes on each server, and the primary's lease.
 
+use crate::common::kv;
 use crate::model::state::{Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Subject, format_duration, ratio};
 use crate::model::{ComponentKind, Event, Message, OpPhase};
 use crate::sim::{CompactSort, Micros, NodeId};
@@ -11,6 +12,7 @@ use super::view_manager::ViewManager;
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "backup-copies", cards: |scope| cards(scope, latest_writes), message, event },
+    Subject { id: "backup-roles", cards: |scope| cards(scope, |_, _| Vec::new()), message, event },
     Subject { id: "backup-lease", cards: |scope| cards(scope, lease), message, event },
 ];
 
@@ -77,8 +79,8 @@ fn latest_writes(scope: &Scope, replica: &Instance<KvReplica>) -> Vec<CardLine> 
     let (replicas, lost) = (scope.all::<KvReplica>(), lost_writes(scope));
     let mut held: Vec<_> = replica.disk.state.held.iter().collect();
     if held.len() > CARD_ITEMS {
-        held.compact_sort_by_key(|(_, (_, written))| *written);
-        held.drain(..held.len() - CARD_ITEMS);
+        held.compact_sort_by(|(_, (_, a)), (_, (_, b))| b.cmp(a));
+        held.truncate(CARD_ITEMS);
     }
     let item = |(key, (value, written)): (&u32, &(u64, LogPosition))| {
         let (text, hue) = (assignment(scope, *key, Some(*value)), Hue::of_family(KvReplica::FAMILY));
@@ -104,8 +106,11 @@ fn lease(scope: &Scope, replica: &Instance<KvReplica>) -> Vec<CardLine> {
     vec![CardLine::Gauge(Bar::new(Label::default(), ratio(left.0, manager.config.lease.0).min(1.0), Hue::Good, text))]
 }
 
-fn message(scope: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<String> {
+fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {
     Some(match message {
+        Message::Kv(kv::Message::Elsewhere { .. }) => {
+            (lease_left(scope, &scope.get(from)?)? == Micros::ZERO).then(|| tr!("no, my lease expired"))?
+        }
         Message::Kv(message) => client_message(scope, to, message)?,
         Message::PrimaryCopy(Backup::Forward { entry, .. }) => {
             tr!("copy {}", assignment(scope, entry.key, Some(entry.value?)))

@@ -74,13 +74,6 @@ pub(in crate::systems) fn client_step(event: &Event) -> Option<(OpPhase, u32, Op
     Some((*step, *key as u32, value, *op == "read"))
 }
 
-/// Returns the sentence for an operation that a client has completed.
-pub(in crate::systems) fn client_event(scope: &Scope, client: NodeId, event: &Event) -> Option<String> {
-    let (OpPhase::Ok, key, value, is_read) = client_step(event)? else { return None };
-    let (name, value) = (scope.name(client), assignment(scope, key, value));
-    Some(if is_read { tr!("{name} reads {value}") } else { tr!("{name} learns that {value} is saved") })
-}
-
 /// Returns a card with the latest operation of each client of this kind.
 pub(in crate::systems) fn client_cards(scope: &Scope, kind: &str) -> Vec<Card> {
     let card = |id: NodeId| {
@@ -99,7 +92,8 @@ pub(in crate::systems) fn client_cards(scope: &Scope, kind: &str) -> Vec<Card> {
     scope.nodes().filter(|(_, node)| node.kind == kind).map(|(id, _)| card(id)).collect()
 }
 
-/// Turns a matrix of logs into cards that list the last entries of each, or else those up to the first conflict.
+/// Turns a matrix of logs into cards that list the last entries of each, or else those up to the first conflict. The
+/// newest comes first, because a small card drops its last lines.
 pub(in crate::systems) fn log_cards(logs: &Panel) -> Vec<Card> {
     let Widget::Grid(grid) = &logs.widget else { return Vec::new() };
     let is_conflict = |cell: &Option<Chip>| cell.as_ref().is_some_and(|chip| chip.hue == Hue::Bad);
@@ -107,17 +101,16 @@ pub(in crate::systems) fn log_cards(logs: &Panel) -> Vec<Card> {
     let card = |row: &Row| {
         let cells = grid.columns.iter().zip(&row.cells).take(conflict.map_or(usize::MAX, |index| index + 1));
         let items = cells.rev().filter_map(|(column, cell)| {
-            let (index, chip) = (&column.title, cell.as_ref()?);
+            // A plain cell stands for an entry that was compacted.
+            let (index, chip) = (&column.title, cell.as_ref().filter(|chip| chip.hue != Hue::Plain)?);
             let detail = match chip.fill {
                 Fill::Solid if chip.hue == Hue::Bad => tr!("#{index} conflict"),
-                Fill::Solid => tr!("#{index} committed"),
-                _ => tr!("#{index} pending"),
+                Fill::Dashed | Fill::Light if !row.label.down => tr!("#{index} pending"),
+                _ => format!("#{index}"),
             };
             Some(CardLine::Item(Chip::new(chip.text.trim_start_matches("≠ "), chip.hue, chip.fill), detail))
         });
-        let mut lines: Vec<CardLine> = items.take(CARD_ITEMS).collect();
-        lines.reverse();
-        Some(Card { lines, ..Card::new(row.label.node?) })
+        Some(Card { lines: items.take(CARD_ITEMS).collect(), ..Card::new(row.label.node?) })
     };
     grid.rows.iter().filter_map(card).collect()
 }
@@ -134,6 +127,7 @@ pub(in crate::systems) fn silence(scope: &Scope, monitor: NodeId, members: &[Nod
     // Gaps between heartbeats are not worth showing.
     let longest = members.iter().filter_map(silence).max().filter(|(time, _)| is_up && time.0 * 3 > timeout.0);
     let text = longest.map(|(time, member)| tr!("{} silent {}", scope.name(member), format_duration(time)));
+    let text = text.or(is_up.then(|| tr!("heartbeats arrive")));
     let share = longest.map_or(0.0, |(time, _)| ratio(time.0, timeout.0).min(1.0));
     CardLine::Gauge(Bar::new(Label::default(), share, Hue::Caution, text.unwrap_or_default()))
 }

@@ -1,5 +1,6 @@
 //! The subjects of Raft's lesson: the votes of an election, and the ends of the logs.
 
+use crate::common::state_machine::Command;
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Scope, Subject};
 use crate::model::{Event, Message};
 use crate::sim::NodeId;
@@ -89,7 +90,10 @@ fn election_event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
 fn log_event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
     let (raft, name) = (scope.get::<RaftNode>(id)?, scope.name(id));
     let is_leader = matches!(raft.state?.server.role(), Role::Leader(_));
-    let entry = |index: &u64| Some(command(scope, &log(&raft).get(*index)?.command));
+    let entry = |index: &u64| {
+        let entry = log(&raft).get(*index).filter(|entry| entry.command != Command::Noop)?;
+        Some(command(scope, &entry.command))
+    };
     match event {
         Event::Appended { index, .. } if is_leader => Some(tr!("{name} appends {} as #{index}", entry(index)?)),
         Event::Applied { index, .. } if is_leader => Some(tr!("{name} commits {} as #{index}", entry(index)?)),
