@@ -77,11 +77,12 @@ fn answers(scope: &Scope, client: &Instance<TimeClient>) -> Vec<CardLine> {
     state.client.last().zip(&ranges).map(gauge).collect()
 }
 
-/// Returns the last round trip to the first server, if the client corrects for it.
+/// Returns the last round trip to the first server, if it is running and the client corrects for the delay.
 fn round_trip(scope: &Scope, client: &Instance<TimeClient>) -> Option<i64> {
     let (server, sample) =
         client.state?.client.last().next().filter(|_| client.config.way == DelayCompensation::Half)?;
-    Some(2 * (sample.error - scope.get::<TimeServer>(server)?.config.error.0 as i64))
+    let server = scope.get::<TimeServer>(server)?;
+    server.state.map(|_| 2 * (sample.error - server.config.error.0 as i64))
 }
 
 fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {

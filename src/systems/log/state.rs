@@ -115,7 +115,7 @@ pub(super) fn view(
     };
     let first = committed.saturating_sub(OFFSET_WINDOW.0).max(start);
     chips.extend((first..end.min(committed + OFFSET_WINDOW.1)).map(record));
-    let near_position = (committed.saturating_sub(2).max(start)..end.min(committed + 3)).map(record).collect();
+    let near_position = (committed.saturating_sub(2).max(start)..end.min(committed + 2)).map(record).collect();
     Some(PartitionView {
         row: Row::new(label, chips),
         lag,

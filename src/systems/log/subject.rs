@@ -16,11 +16,15 @@ pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "log-records", cards, me
 /// With more partitions than this, a broker's card shows their owners instead of their records.
 const MAX_LISTED_PARTITIONS: u32 = 2;
 /// The number of a partition's latest entries that a ledger's card shows, besides the skipped and repeated ones.
-const RECENT_ENTRIES: u64 = 3;
+const RECENT_ENTRIES: u64 = 2;
+
+fn is_partitioned(scope: &Scope) -> bool {
+    scope.authority::<LogBroker>().is_some_and(|broker| broker.config.partitions > 1)
+}
 
 /// Returns `#7`, or `P1 #7` if the log has several partitions.
 fn record_name(scope: &Scope, partition: u32, offset: u64) -> String {
-    match scope.authority::<LogBroker>().is_some_and(|broker| broker.config.partitions > 1) {
+    match is_partitioned(scope) {
         true => format!("{} #{offset}", partition_name(partition)),
         false => format!("#{offset}"),
     }
@@ -46,7 +50,9 @@ fn cards(scope: &Scope) -> Vec<Card> {
             }
             Some(state) => {
                 let chip = |partition: &u32| Chip::solid(partition_name(*partition), owner_hue(consumer.node));
-                let card = card.line(CardLine::Chips(tr!("owns"), state.places.keys().map(chip).collect()));
+                let mut card = card;
+                let owned = || CardLine::Chips(tr!("owns"), state.places.keys().map(chip).collect());
+                card.lines.extend(is_partitioned(scope).then(owned));
                 match state.current_record() {
                     Some((partition, offset, _)) => {
                         card.headline(record_name(scope, partition, offset)).note(tr!("in progress"), Hue::Plain)
@@ -56,7 +62,7 @@ fn cards(scope: &Scope) -> Vec<Card> {
             }
         });
     }
-    cards.extend(scope.all::<Ledger>().iter().map(|ledger| ledger_card(ledger, &brokers)));
+    cards.extend(scope.all::<Ledger>().iter().map(|ledger| ledger_card(scope, ledger, &brokers)));
     cards
 }
 
@@ -93,7 +99,7 @@ fn broker_card(
     }
 }
 
-fn ledger_card(ledger: &Instance<Ledger>, brokers: &[Instance<LogBroker>]) -> Card {
+fn ledger_card(scope: &Scope, ledger: &Instance<Ledger>, brokers: &[Instance<LogBroker>]) -> Card {
     let (mut card, mut skipped, mut repeated) = (Card::new(ledger.id), 0, 0);
     for (partition, log) in brokers.iter().flat_map(|broker| broker.disk.partitions.iter()) {
         let counts: Vec<(u64, u32)> = log.items().map(|(offset, item)| (offset, ledger.disk.count(item))).collect();
@@ -103,12 +109,16 @@ fn ledger_card(ledger: &Instance<Ledger>, brokers: &[Instance<LogBroker>]) -> Ca
             skipped += u32::from(count == 0);
             repeated += u32::from(count > 1);
             match count {
-                0 => chips.push(Chip::dashed(offset, Hue::Bad)),
+                0 => chips.push(Chip::solid(format!("×{offset}"), Hue::Bad)),
                 1 => chips.extend((offset + RECENT_ENTRIES >= end).then(|| Chip::solid(offset, Hue::Good))),
                 _ => chips.push(Chip::solid(format!("{offset} ×{count}"), Hue::Bad)),
             }
         }
-        card.lines.push(CardLine::Chips(partition_name(*partition), chips));
+        if is_partitioned(scope) {
+            card.lines.push(CardLine::Chips(partition_name(*partition), chips));
+        } else {
+            card.lines.extend(chips.chunks(3).map(|chips| CardLine::Chips(String::new(), chips.to_vec())));
+        }
     }
     match (skipped, repeated) {
         (0, 0) => card.note(tr!("each entered once"), Hue::Good),
@@ -152,9 +162,11 @@ fn event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
         Event::Log(LogEvent::Did { partition, offset, .. }) if scope.all::<Ledger>().is_empty() => {
             Some(tr!("{name} processes {}", record_name(scope, *partition, *offset)))
         }
-        Event::Log(LogEvent::Formed { members, .. }) if members.len() > 1 => {
-            Some(tr!("{name} divides the partitions among {} consumers", members.len()))
-        }
+        Event::Log(LogEvent::Formed { members, .. }) => Some(match members[..] {
+            [] => return None,
+            [only] => tr!("{name} assigns the whole log to {}", scope.name(only)),
+            _ => tr!("{name} divides the partitions among {} consumers", members.len()),
+        }),
         _ => None,
     }
 }

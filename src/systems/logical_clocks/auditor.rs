@@ -36,7 +36,7 @@ pub struct Auditor {
     pub(super) protocol: AuditorProtocol,
     /// The number of receives ordered after their sends.
     ordered_transfers: u64,
-    pub(super) causality_violations: u64,
+    causality_violations: u64,
 }
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, Auditor>) -> PortAdapter<'c, 'a, Auditor, BankMessage, AuditorTimer, u64> {

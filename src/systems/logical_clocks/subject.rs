@@ -70,17 +70,11 @@ fn send<'a>(scope: &Scope<'a>, ends: [NodeId; 2], seq: u64) -> Option<(Time, u64
 fn wall_clock_cards(scope: &Scope) -> Vec<Card> {
     let mut cards = Vec::new();
     for Instance { id, node, .. } in scope.all::<Branch>() {
-        let card = Card::new(id).headline(seconds(node.clock.read(scope.now())));
-        cards.push(match node.clock.ahead(scope.now()) {
-            0 => card.note(tr!("correct clock"), Hue::Plain),
-            ahead @ 1.. => card.note(tr!("{} ahead", seconds(Time(ahead as u64))), Hue::Caution),
-            behind => card.note(tr!("{} behind", seconds(Time(behind.unsigned_abs()))), Hue::Caution),
-        });
+        cards
+            .push(Card::new(id).headline(seconds(node.clock.read(scope.now()))).note(tr!("its own clock"), Hue::Plain));
     }
     for auditor in scope.all::<Auditor>() {
-        let wrong = auditor.state.map_or(0, |state| state.causality_violations);
-        let card = Card::new(auditor.id).headline(tr!("sorted log"));
-        let card = card.note(tr!("{wrong} out of order"), Hue::Plain.bad_if(wrong > 0));
+        let card = Card::new(auditor.id).note(tr!("sorted by time"), Hue::Plain);
         cards.push(Card { lines: sorted_log(scope, auditor.id), ..card });
     }
     cards
@@ -133,8 +127,8 @@ fn lamport_cards(scope: &Scope) -> Vec<Card> {
         let receipts = scope.events().rev().filter_map(|(_, node, event)| match event {
             Event::Branch(BankEvent::Got { from, number, stamp, .. }) if node == branch.id => {
                 let (sent, received) = (send(scope, [*from, node], *number)?.2.lamport, stamp.lamport);
-                let chip = Chip::light(tr!("sent {sent}, received {received}"), Hue::Good.bad_if(received <= sent));
-                Some(CardLine::Item(chip, if received <= sent { "✕" } else { "✓" }.to_owned()))
+                let chip = Chip::light(tr!("sent at {sent}"), Hue::Good.bad_if(received <= sent));
+                Some(CardLine::Item(chip, tr!("got {received}")))
             }
             _ => None,
         });

@@ -15,11 +15,15 @@ use super::state::unfinished;
 
 pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "queued-messages", cards, message, event }];
 
-/// The number of messages that one line shows.
-const MAX_CHIPS: usize = 8;
+/// The number of messages that a card lists.
+const MAX_CHIPS: usize = 9;
 
 fn name(item: ItemId) -> String {
     format!("#{}", number(item))
+}
+
+fn lines(chips: &[Chip]) -> impl Iterator<Item = CardLine> {
+    chips.chunks(3).map(|chips| CardLine::Chips(String::new(), chips.to_vec()))
 }
 
 fn cards(scope: &Scope) -> Vec<Card> {
@@ -33,7 +37,7 @@ fn cards(scope: &Scope) -> Vec<Card> {
             None => card,
         };
         let failed = consumer.state.map_or(0, |state| state.failed);
-        let line = || CardLine::Item(Chip::light(tr!("failed attempts"), Hue::Bad), failed.to_string());
+        let line = || CardLine::Item(Chip::light(tr!("failed"), Hue::Bad), failed.to_string());
         card.lines.extend((failed > 0).then(line));
         cards.push(card);
     }
@@ -48,9 +52,9 @@ fn cards(scope: &Scope) -> Vec<Card> {
         if let Some((item, _)) = counts.iter().find(|(_, count)| **count > 1) {
             card = card.note(tr!("{} repeated", name(*item)), Hue::Bad);
         } else if let Some(ignored @ 1..) = ledger.state.map(|state| state.duplicates) {
-            card = card.note(tr_count!(ignored, "{} duplicate ignored", "{} duplicates ignored"), Hue::Good);
+            card = card.note(tr!("{ignored} ignored"), Hue::Good);
         }
-        card.lines.extend(chips.chunks(4).map(|chips| CardLine::Chips(String::new(), chips.to_vec())));
+        card.lines.extend(lines(&chips));
         cards.push(card);
     }
     cards
@@ -68,7 +72,7 @@ fn queue_card(scope: &Scope, queue: &Instance<Queue>) -> Card {
         Chip::light(name(*item), if deliveries(item) > 0 { Hue::Caution } else { Hue::Series(0) })
     };
     let waiting: Vec<Chip> = broker.visible.iter().take(MAX_CHIPS).map(chip).collect();
-    card.lines.extend(waiting.chunks(4).map(|chips| CardLine::Chips(String::new(), chips.to_vec())));
+    card.lines.extend(lines(&waiting));
     let dead: Vec<Chip> = queue.disk.dead_letters.keys().map(|item| Chip::solid(name(*item), Hue::Bad)).collect();
     card.lines.extend((!dead.is_empty()).then(|| CardLine::Chips(tr!("set aside"), dead)));
     for item in broker.in_flight.keys() {

@@ -1,6 +1,6 @@
 //! The subject of the voting lesson: each sensor's reading, and each voter's inputs and output.
 
-use crate::model::state::{Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
+use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
 use crate::model::{Event, Message, RecordKind};
 use crate::sim::NodeId;
 
@@ -9,7 +9,7 @@ use super::protocol::{VoteEvent, VotingRule};
 use super::sensor::Sensor;
 use super::voter::Voter;
 
-pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "votes", cards, event, ..Subject::NONE }];
+pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "votes", cards, message, event }];
 
 /// Returns the round, the measured value and the reported value of each recent sample, with its sensor.
 fn samples<'a>(scope: &Scope<'a>) -> impl DoubleEndedIterator<Item = (NodeId, u64, i64, i64)> + use<'a> {
@@ -39,7 +39,7 @@ fn cards(scope: &Scope) -> Vec<Card> {
     cards
 }
 
-/// Shows the latest round for which the voter has an input. Its inputs are sorted, and the chosen one is solid.
+/// Shows the latest round for which the voter has an input. The senders are sorted by value, and a chosen one is solid.
 fn voter_card(scope: &Scope, voter: &Instance<Voter>) -> Card {
     let card = Card::new(voter.id);
     if voter.state.is_none() {
@@ -47,12 +47,12 @@ fn voter_card(scope: &Scope, voter: &Instance<Voter>) -> Card {
     }
     let (mut round, mut inputs) = (0, Vec::new());
     for record in scope.records(LOG_WINDOW_DURATION).filter(|record| record.node == voter.id) {
-        let RecordKind::Arrived { message: Message::Sample(sample), .. } = &record.what else { continue };
+        let RecordKind::Arrived { from, message: Message::Sample(sample), .. } = &record.what else { continue };
         if sample.round > round {
             (round, inputs) = (sample.round, Vec::new());
         }
         if sample.round == round {
-            inputs.insert(inputs.partition_point(|other| *other < sample.value), sample.value);
+            inputs.insert(inputs.partition_point(|(other, _)| *other < sample.value), (sample.value, *from));
         }
     }
     if samples(scope).next_back().is_some_and(|(_, latest, ..)| latest > round + 1) {
@@ -65,15 +65,15 @@ fn voter_card(scope: &Scope, voter: &Instance<Voter>) -> Card {
         Some(Some(value)) => {
             let is_correct = is_correct(scope, round, value);
             let verdict = if is_correct { tr!("correct") } else { tr!("wrong") };
-            let note = tr!("{}: {verdict}", rule_name(voter.config.rule));
+            let note = if inputs.len() > 1 { tr!("{}: {verdict}", rule_name(voter.config.rule)) } else { verdict };
             card.headline(value.to_string()).note(note, Hue::Good.bad_if(!is_correct))
         }
     };
-    let chip = |value: &i64| {
-        let hue = Hue::Good.bad_if(!is_correct(scope, round, *value));
-        if output == Some(Some(*value)) { Chip::solid(value, hue) } else { Chip::light(value, hue) }
+    let chip = |(value, from): &(i64, NodeId)| {
+        let fill = if output == Some(Some(*value)) { Fill::Solid } else { Fill::Light };
+        Chip::new(scope.name_suffix(*from), Hue::Good.bad_if(!is_correct(scope, round, *value)), fill)
     };
-    card.lines.push(CardLine::Chips(String::new(), inputs.iter().map(chip).collect()));
+    card.lines.push(CardLine::Chips(tr!("inputs"), inputs.iter().map(chip).collect()));
     card
 }
 
@@ -88,6 +88,11 @@ fn rule_name(rule: VotingRule) -> String {
         VotingRule::Median | VotingRule::MidValue => tr!("median"),
         VotingRule::Mean => tr!("average"),
     }
+}
+
+fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
+    let Message::Sample(sample) = message else { return None };
+    Some(sample.value.to_string())
 }
 
 fn event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
