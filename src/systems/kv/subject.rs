@@ -9,7 +9,7 @@ use crate::systems::{crdt, raft};
 use super::state::{Store, stores};
 
 pub(super) const SUBJECTS: &[Subject] = &[
-    Subject { id: "likes", cards, message, event },
+    Subject { id: "confirmed-likes", cards, message, event },
     Subject { id: "like-latency", cards: latency_cards, message, event: latency_event },
 ];
 
