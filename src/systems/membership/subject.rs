@@ -11,13 +11,13 @@ pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "silence", cards: silence_cards, event: silence_event, ..Subject::NONE },
     Subject {
         id: "swim-news",
-        cards: |scope| news_cards(scope, false),
         message: |scope, ends, message| swim_message(scope, ends, message, false),
         event: swim_event,
+        ..Subject::NONE
     },
     Subject {
         id: "swim-versions",
-        cards: |scope| news_cards(scope, true),
+        cards: news_cards,
         message: |scope, ends, message| swim_message(scope, ends, message, true),
         event: swim_event,
     },
@@ -76,15 +76,15 @@ fn news(scope: &Scope, update: &MemberUpdate) -> Option<Chip> {
     }
 }
 
-/// Lists each member's news, with their incarnation numbers or else with the source of the latest.
-fn news_cards(scope: &Scope, has_versions: bool) -> Vec<Card> {
+/// Lists each member's news, with their incarnation numbers and the source of the latest.
+fn news_cards(scope: &Scope) -> Vec<Card> {
     let card = |member: &Instance<Member>| {
         let mut card = Card::new(member.id);
         let Some(RunningDetector::Swim(swim)) = member.state.and_then(|state| state.running.as_ref()) else {
             return card;
         };
         for update in swim.list().rows() {
-            let version = if has_versions { format!("v{}", update.incarnation.number) } else { String::new() };
+            let version = format!("v{}", update.incarnation.number);
             card.lines.extend(news(scope, &update).map(|chip| CardLine::Item(chip, version)));
         }
         let source = scope.events().rev().find_map(|(_, node, event)| match event {
@@ -92,7 +92,7 @@ fn news_cards(scope: &Scope, has_versions: bool) -> Vec<Card> {
             _ => None,
         });
         match source {
-            _ if has_versions && swim.incarnation().number > 0 => {
+            _ if swim.incarnation().number > 0 => {
                 card.note(tr!("I am alive, v{}", swim.incarnation().number), Hue::Good)
             }
             _ if card.lines.is_empty() => card.note(tr!("all alive"), Hue::Plain),
