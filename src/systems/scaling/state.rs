@@ -1,20 +1,53 @@
 //! The state view of scaling: the cores of each machine, and the instances that an autoscaler runs.
 
-use crate::model::Node;
-use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Scope, StateView};
-use crate::sim::{NodeId, Status, Time};
+use crate::model::state::{
+    Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Sample, Sampler, Scope, Series, Source,
+    StateView, Tracks,
+};
+use crate::model::{Message, Node, Record, RecordKind, World};
+use crate::sim::{Micros, NodeId, Status, Time};
 
 use super::autoscaler::{Autoscaler, ScalingMetric, is_scalable};
 use super::machine::MulticoreMachine;
+use super::protocol::Message as Scaling;
 use super::replica_set::is_workload;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: super::subject::SUBJECTS,
+    observers: || vec![Box::new(Sampler(count_instances))],
+    ..StateView::NONE
+};
+
+const INSTANCES_TRACK: &str = "instances";
+
+/// Records the size of an autoscaler's group whenever it polls.
+fn count_instances(record: &Record, world: &World, tracks: &mut Tracks) {
+    if let RecordKind::Sent { message: Message::Scaling(Scaling::Ask { .. }), .. } = record.what
+        && let Some((Some(autoscaler), ..)) = world.node(record.node).and_then(|node| node.component::<Autoscaler>())
+        && let Some(group) = autoscaler.template
+    {
+        tracks.add_to_node(INSTANCES_TRACK, record, world.members(group as usize).len() as i64);
+    }
+}
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let machines = machines_panel(scope);
-    let autoscaler =
-        scope.focus(&scope.all::<Autoscaler>(), |_| true).map(|autoscaler| instances_panel(scope, autoscaler));
-    [machines].into_iter().chain(autoscaler).collect()
+    let autoscalers = scope.all::<Autoscaler>();
+    let Some(autoscaler) = scope.focus(&autoscalers, |_| true) else { return vec![machines] };
+    [machines, instances_panel(scope, autoscaler)].into_iter().chain(count_panel(scope, autoscaler)).collect()
+}
+
+fn count_panel(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Option<Panel> {
+    let group = autoscaler.state?.template.filter(|_| !scope.world.has_calls())?;
+    let window = Micros(scope.now().0.next_multiple_of(Micros::secs(20).0)).clamp(Micros::secs(20), Micros::secs(60));
+    let samples = scope.samples_of(Source::Node(autoscaler.id), &[INSTANCES_TRACK], window);
+    let mut points: Vec<_> = samples.iter().map(Sample::point).collect();
+    points.push((scope.now(), scope.world.members(group as usize).len() as f64));
+    let series = Series { name: tr!("running or starting"), hue: Hue::Series(0), points, is_line: true };
+    let plot = scope.plot(window, "", vec![series]);
+    Some(Panel::new("server-count", PanelPriority::Detail, "Number of servers", "", plot))
 }
 
 fn machines_panel(scope: &Scope) -> Panel {
