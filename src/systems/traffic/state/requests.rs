@@ -20,9 +20,9 @@ pub fn count_samples(scope: &Scope, id: NodeId, metric: &str, duration: Micros) 
     scope.records(duration).filter(|record| record.node == id).filter(is_sample).count()
 }
 
-pub fn cards(scope: &Scope) -> Vec<Card> {
-    let mut servers = scope.all::<Server>();
-    servers.retain(|server| server.config.fanout == 0);
+/// Shows how many requests each server has recently received, and its queue.
+pub fn shares(scope: &Scope) -> Vec<Card> {
+    let servers = scope.all::<Server>();
     let is_request = |record: &&Record| {
         matches!(record.what, RecordKind::Arrived { message: Message::Request(Request::Request { .. }), .. })
     };
@@ -44,14 +44,15 @@ pub fn cards(scope: &Scope) -> Vec<Card> {
             () if server.node.occupancy().busy() > 0 => card.note(tr!("busy"), Hue::Plain),
             () => card.note(tr!("idle"), Hue::Plain),
         };
-        if servers.len() == 1 {
-            return card;
-        }
         let share = ratio(count as u64, most as u64);
         card.line(CardLine::Gauge(Bar::new(Label::default(), share, Hue::Series(1), tr!("got {count} in 5 s"))))
     };
-    let clients = scope.all::<LoadGenerator>().into_iter().map(|client| client_card(scope, client.id));
-    clients.chain(servers.iter().zip(counts).map(server_card)).collect()
+    servers.iter().zip(counts).map(server_card).collect()
+}
+
+/// Shows whether the latest requests of each client succeeded.
+pub fn outcomes(scope: &Scope) -> Vec<Card> {
+    scope.all::<LoadGenerator>().iter().map(|client| client_card(scope, client.id)).collect()
 }
 
 fn client_card(scope: &Scope, id: NodeId) -> Card {

@@ -13,7 +13,8 @@ use super::{requests, shards};
 pub const SUBJECTS: &[Subject] = &[
     Subject { id: "copies", cards: copies, message: cache_message, ..Subject::NONE },
     Subject { id: "load", cards: |scope| scope.all().iter().map(server_card).collect(), ..Subject::NONE },
-    Subject { id: "outcomes", cards: requests::cards, message: requests::message, ..Subject::NONE },
+    Subject { id: "outcomes", cards: requests::outcomes, message: requests::message, ..Subject::NONE },
+    Subject { id: "request-shares", cards: requests::shares, ..Subject::NONE },
     Subject { id: "attempts", message: requests::message, ..Subject::NONE },
     Subject { id: "held-keys", cards: shards::held_keys, message: cache_message, ..Subject::NONE },
     Subject { id: "owned-keys", cards: shards::owned_keys, message: cache_message, ..Subject::NONE },
