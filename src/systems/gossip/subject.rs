@@ -29,7 +29,13 @@ fn card(scope: &Scope, peer: &Instance<Peer>) -> Card {
         false => CardLine::Item(Chip::dashed(tr!("nothing"), Hue::Plain), String::new()),
     });
     if peer.config.spreading != SpreadMode::Flood {
-        return card;
+        let is_erasure =
+            |event: &Event| matches!(event, Event::Rumour(GossipEvent::Published(Entry { value: None, .. })));
+        return match (scope.events().any(|(_, node, event)| node == peer.id && is_erasure(event)), has_update(peer)) {
+            (true, true) => card.note(tr!("erased, but back"), Hue::Bad),
+            (true, false) => card.note(tr!("erased"), Hue::Plain),
+            (false, _) => card,
+        };
     }
     let own_records = scope.records(LOG_WINDOW_DURATION).filter(|record| record.node == peer.id);
     let received = own_records.filter(|record| matches!(record.what, RecordKind::Arrived { .. })).count();

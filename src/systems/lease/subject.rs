@@ -75,16 +75,15 @@ fn lock_card(scope: &Scope, service: &Instance<LockService>) -> Card {
 }
 
 fn office_card(scope: &Scope, office: &Instance<BoxOffice>) -> Card {
-    let mut card = Card::new(office.id).headline(tr!("next: {}", office.disk.last_ticket + 1));
+    let mut card = Card::new(office.id).headline(tr!("next: ticket {}", office.disk.last_ticket + 1));
     if uses_tokens(scope) && office.config.fencing {
         card = card.note(tr!("highest token: {}", office.disk.max_token), Hue::Plain);
     }
-    let sales = sales(scope);
-    for &(ticket, buyer, is_repeat) in &sales[sales.len().saturating_sub(DISPLAYED_SALES)..] {
+    for (ticket, buyer, is_repeat) in sales(scope).into_iter().rev().take(DISPLAYED_SALES) {
         let chip = Chip::light(tr!("ticket {ticket}"), hue(scope, buyer).bad_if(is_repeat));
         card = card.line(CardLine::Item(chip, scope.name(buyer).to_owned()));
         if is_repeat {
-            card = card.note(tr!("{ticket} sold twice"), Hue::Bad);
+            card = card.note(tr!("ticket {ticket} sold twice"), Hue::Bad);
         }
     }
     card

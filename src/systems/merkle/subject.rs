@@ -5,7 +5,7 @@ use crate::model::{Event, Message, RecordKind};
 use crate::sim::NodeId;
 use crate::systems::gossip::protocol::{Entry, GossipEvent};
 
-use super::protocol::{ComparisonMethod, Message as AntiEntropy, Replica};
+use super::protocol::{ComparisonMethod, Cost, Message as AntiEntropy, Replica};
 use super::replica::MerkleReplica;
 
 pub(super) const SUBJECTS: &[Subject] = &[
@@ -56,31 +56,24 @@ fn key_cards(scope: &Scope) -> Vec<Card> {
 
 /// Adds the cost of the latest comparison to the card of the replica that began it.
 fn comparison_cards(scope: &Scope) -> Vec<Card> {
-    let (mut cards, mut levels, mut initiator, mut bytes) = (key_cards(scope), Vec::new(), None, 0);
+    let (mut cards, mut initiator, mut cost) = (key_cards(scope), None, Cost::default());
     for record in scope.records(LOG_WINDOW_DURATION) {
         let RecordKind::Sent { message: Message::AntiEntropy(message), .. } = &record.what else { continue };
-        if let AntiEntropy::Compare { nodes, spent, .. } = message {
-            if spent.hashes == 0 {
-                (levels, initiator) = (Vec::new(), Some(record.node));
+        match message {
+            AntiEntropy::Compare { nodes, spent, .. } => {
+                initiator = if spent.hashes == 0 { Some(record.node) } else { initiator };
+                cost = Cost { hashes: spent.hashes + nodes.len() as u32, ..*spent };
             }
-            levels.extend(Some(nodes.len()).filter(|count| *count > 0));
-        }
-        if let AntiEntropy::Compare { spent, .. }
-        | AntiEntropy::Same { spent, .. }
-        | AntiEntropy::Entries { spent, .. } = message
-        {
-            bytes = spent.bytes;
+            AntiEntropy::Same { spent, .. } | AntiEntropy::Entries { spent, .. } => cost = *spent,
+            AntiEntropy::Store(_) => {}
         }
     }
     if let Some(card) = cards.iter_mut().find(|card| Some(card.node) == initiator) {
-        let total = |text| CardLine::Chips(tr!("comparison"), vec![Chip::solid(text, Hue::Series(0))]);
-        if levels.is_empty() {
-            card.lines.push(total(tr!("{bytes} bytes")));
-        } else {
-            let chips = levels.iter().map(|count| Chip::light(count, Hue::Series(0))).collect();
-            let hashes = tr_count!(levels.iter().sum::<usize>(), "{} hash", "{} hashes");
-            card.lines.extend([total(hashes), CardLine::Chips(String::new(), chips)]);
-        }
+        let text = match cost.hashes {
+            0 => tr!("{bytes} bytes", bytes = cost.bytes),
+            hashes => tr_count!(hashes, "{} hash", "{} hashes"),
+        };
+        card.lines.insert(0, CardLine::Chips(tr!("comparison"), vec![Chip::solid(text, Hue::Series(0))]));
     }
     cards
 }
@@ -108,9 +101,9 @@ fn delete_cards(scope: &Scope) -> Vec<Card> {
                 undead.push(Chip::solid(entry.key, Hue::Bad));
             }
         }
-        let note = if undead.is_empty() { String::new() } else { tr!("{} of them deleted", undead.len()) };
-        let card = card.note(note, Hue::Caution).line(CardLine::Chips(tr!("tombstones"), tombstones));
-        card.line(CardLine::Chips(tr!("deleted, but here"), undead))
+        let note = if undead.is_empty() { String::new() } else { tr!("deleted, but here: {}", undead.len()) };
+        let card = card.note(note, Hue::Bad).line(CardLine::Chips(tr!("tombstones"), tombstones));
+        card.line(CardLine::Chips(String::new(), undead))
     })
 }
 

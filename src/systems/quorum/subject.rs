@@ -23,6 +23,12 @@ fn value_name(scope: &Scope, key: u32, value: Option<u64>) -> String {
     if has_several_keys(scope) { tr!("k{key} = {version}") } else { version }
 }
 
+/// Returns whether clocks order the writes and disagree. Only then do timestamps matter.
+fn shows_timestamps(scope: &Scope) -> bool {
+    let is_skewed = |node: &Instance<QuorumNode>| node.node.clock.read(scope.now()) != scope.now();
+    scope.all::<QuorumNode>().iter().any(|node| node.config.versions == Versioning::Clock && is_skewed(node))
+}
+
 fn seconds(micros: u64) -> String {
     fixed(micros as f64 / 1e6, 1)
 }
@@ -56,9 +62,7 @@ fn card(scope: &Scope, node: &Instance<QuorumNode>) -> Card {
     let (note, hue) = status(scope, 0, stored).unwrap_or_default();
     card = card.headline(value_name(scope, 0, stored.map(|version| version.value))).note(note, hue);
     let clock = node.node.clock.read(scope.now());
-    // Timestamps matter only once the clocks disagree.
-    let has_skew = || scope.all::<QuorumNode>().iter().any(|other| other.node.clock.read(scope.now()) != clock);
-    if let Some(stored) = stored.filter(|_| node.config.versions == Versioning::Clock && has_skew()) {
+    if let Some(stored) = stored.filter(|_| shows_timestamps(scope)) {
         let line = |label, time, hue| CardLine::Chips(label, vec![Chip::light(tr!("{} s", seconds(time)), hue)]);
         let hue = |time| if time > scope.now().0 { Hue::Caution } else { Hue::Plain };
         card = card.line(line(tr!("timestamp"), stored.stamp.time, hue(stored.stamp.time)));
@@ -71,7 +75,7 @@ fn cards(scope: &Scope) -> Vec<Card> {
     scope.all::<QuorumNode>().iter().map(|node| card(scope, node)).collect()
 }
 
-fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {
+fn message(scope: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<String> {
     let newest = |key: u32, versions: &[Version]| value_name(scope, key, versions.last().map(|version| version.value));
     Some(match message {
         Message::Kv(kv::Message::Ask { key, op: Op::Write(value), .. }) => {
@@ -88,10 +92,10 @@ fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<
         Message::Quorum(Quorum::Get { .. }) => tr!("your version?"),
         Message::Quorum(Quorum::Versions { key, versions, .. }) => tr!("I have {}", newest(*key, versions)),
         Message::Quorum(Quorum::Put { id: 0, key, versions, .. }) => tr!("repair: {}", newest(*key, versions)),
-        Message::Quorum(Quorum::Put { key, versions, .. }) => match scope.get::<QuorumNode>(from)?.config.versions {
-            Versioning::Clock => tr!("store {} ({} s)", newest(*key, versions), seconds(versions.last()?.stamp.time)),
-            _ => tr!("store {}", newest(*key, versions)),
-        },
+        Message::Quorum(Quorum::Put { key, versions, .. }) if shows_timestamps(scope) => {
+            tr!("store {} ({} s)", newest(*key, versions), seconds(versions.last()?.stamp.time))
+        }
+        Message::Quorum(Quorum::Put { key, versions, .. }) => tr!("store {}", newest(*key, versions)),
         _ => return None,
     })
 }

@@ -1,5 +1,7 @@
 //! The subject of sagas: a trip's room, payment and ticket, and the orchestrator's log of it.
 
+use std::cmp::Ordering;
+
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Scope, Subject};
 use crate::model::{Event, Message};
 use crate::sim::NodeId;
@@ -63,7 +65,7 @@ fn dollars(amount: i64) -> String {
     format!("{}${}", ["−", "", "+"][(amount.signum() + 1) as usize], amount.unsigned_abs())
 }
 
-/// Shows a service's balance above its latest transactions.
+/// Shows a service's balance above its transactions, newest first.
 fn service_card(scope: &Scope, service: &Instance<SagaService>) -> Card {
     let (words, mut card) = (words(scope, service.id), Card::new(service.id).headline(dollars(service.disk.balance)));
     let mut expected = 0;
@@ -82,7 +84,8 @@ fn service_card(scope: &Scope, service: &Instance<SagaService>) -> Card {
             }
         }
     }
-    card.lines.drain(..card.lines.len().saturating_sub(MAX_LINES));
+    card.lines.reverse();
+    card.lines.truncate(MAX_LINES);
     if service.disk.balance == expected { card } else { card.note(tr!("refunded twice"), Hue::Bad) }
 }
 
@@ -93,23 +96,26 @@ fn orchestrator_card(scope: &Scope, orchestrator: &Instance<SagaCoordinator>, se
         services.get(index as usize).map_or(String::new(), |service| tr!("{}", words(scope, *service).item))
     };
     let current = |progress: &Progress| progress.done.saturating_sub(u32::from(progress.undoing));
-    let (open, mut card) = (&orchestrator.disk.open, Card::new(orchestrator.id));
+    let open = orchestrator.state.map_or(&orchestrator.disk.open, |state| state.coordinator.open());
+    let mut card = Card::new(orchestrator.id);
     if let Some((number, progress)) = open.iter().next().filter(|_| open.len() == 1) {
-        card = card.headline(trip(*number));
-        card = if progress.undoing {
-            card.note(tr!("undoing"), Hue::Caution)
-        } else {
-            card.note(tr!("booking"), Hue::Plain)
+        let chip = |step: u32| match step.cmp(&current(progress)) {
+            Ordering::Less => Chip::solid(item(progress, step), Hue::Good),
+            Ordering::Equal => Chip::dashed(item(progress, step), Hue::Caution),
+            Ordering::Greater => Chip::dashed(item(progress, step), Hue::Plain),
         };
-        for step in 0..progress.steps {
-            let name = item(progress, step);
-            card = card.line(match step.cmp(&current(progress)) {
-                std::cmp::Ordering::Less => CardLine::Item(Chip::light(name, Hue::Good), tr!("done")),
-                std::cmp::Ordering::Equal => CardLine::Item(Chip::dashed(name, Hue::Caution), tr!("no reply yet")),
-                std::cmp::Ordering::Greater => CardLine::Item(Chip::dashed(name, Hue::Plain), String::new()),
-            });
-        }
-        return card;
+        let step = item(progress, current(progress));
+        let note = if progress.undoing { tr!("undoing {step}") } else { tr!("awaits {}", step) };
+        let steps = CardLine::Chips(String::new(), (0..progress.steps).map(chip).collect());
+        return card.headline(trip(*number)).note(note, Hue::Caution).line(steps);
+    }
+    let ended = scope.events().rev().find_map(|(.., event)| match *event {
+        Event::Saga(SagaEvent::Ended { saga, whole }) => Some((saga.number, whole)),
+        _ => None,
+    });
+    if let Some((number, completed)) = ended.filter(|_| open.is_empty()) {
+        let (note, hue) = if completed { (tr!("completed"), Hue::Good) } else { (tr!("canceled"), Hue::Caution) };
+        return card.headline(trip(number)).note(note, hue);
     }
     for (number, progress) in open.iter().take(MAX_LINES) {
         let waiting = tr!("awaits {}", item(progress, current(progress)));
