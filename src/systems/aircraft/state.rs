@@ -38,7 +38,7 @@ fn sample_pitch(record: &Record, world: &World, tracks: &mut Tracks) {
 }
 
 /// Returns whether the second unit uses the output of the first.
-pub(super) fn is_input(scope: &Scope, from: NodeId, to: NodeId) -> bool {
+fn is_input(scope: &Scope, from: NodeId, to: NodeId) -> bool {
     let computer = scope.get::<FlightComputer>(to).map(|unit| unit.config.hears);
     let selection = computer.or(scope.get::<Actuator>(to).map(|unit| unit.config.hears));
     selection != Some(InputSelection::Own) || lane(from) == lane(to)

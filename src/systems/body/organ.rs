@@ -140,7 +140,9 @@ impl Organ {
             }
             OrganKind::Liver => self.step_liver(cx, hormone),
             OrganKind::Kidney => {
-                let cleared = self.tissue.content.take(Substance::Urea, per_step(self.urea_removal(config)));
+                let urea_level = self.tissue.concentration(Substance::Urea);
+                let clearance = f64::from(config.clears) * self.kidney_workload(cx);
+                let cleared = self.tissue.content.take(Substance::Urea, per_step(urea_level * clearance / 1e3));
                 self.ledger.record_consumed(Substance::Urea, cleared);
             }
             OrganKind::Tissue | OrganKind::Pancreas => {}
@@ -170,16 +172,10 @@ impl Organ {
         self.tissue.content.add(Substance::Urea, urea);
     }
 
-    /// Returns the urea that a kidney removes, in mg/min.
-    pub(super) fn urea_removal(&self, config: &OrganConfig) -> f64 {
-        let clearance = f64::from(config.clears) * self.kidney_workload(config);
-        self.tissue.concentration(Substance::Urea) * clearance / 1e3
-    }
-
     /// Returns a kidney's workload factor, from 1 to 1 + `reserve`.
-    fn kidney_workload(&self, config: &OrganConfig) -> f64 {
+    fn kidney_workload(&self, cx: &Context<Self>) -> f64 {
         let load = self.tissue.concentration(Substance::Urea) / UREA_THRESHOLD;
-        load.clamp(1.0, 1.0 + config.reserve)
+        load.clamp(1.0, 1.0 + cx.config().reserve)
     }
 
     fn report(&mut self, cx: &mut Context<Self>) {
@@ -191,7 +187,7 @@ impl Organ {
             self.vessels.flow = config.flow;
         }
         let flow = match config.part {
-            OrganKind::Kidney => (f64::from(self.vessels.flow) * self.kidney_workload(config)) as u32,
+            OrganKind::Kidney => (f64::from(self.vessels.flow) * self.kidney_workload(cx)) as u32,
             _ => self.vessels.flow,
         };
         if let Some(heart) = metabolism::linked_heart(cx) {

@@ -7,6 +7,7 @@ use crate::sim::{Micros, NodeId, fixed};
 use super::brain::Brain;
 use super::heart::Heart;
 use super::lungs::{BREAKING_POINT, Lungs};
+use super::metabolism::REPORT_INTERVAL;
 use super::organ::{Organ, OrganKind, REST_MUSCLE_OXYGEN};
 use super::protocol::{Message as Body, Substance, carbon_pressure};
 
@@ -26,10 +27,17 @@ pub(super) fn sample_levels(record: &Record, _: &World, tracks: &mut Tracks) {
     }
 }
 
-/// Returns a node's previous and latest sample of a metric. A card shows the latest, so that it agrees with the charts.
+/// Returns the mean of a node's metric one report ago and now. Its window ends where that of a step's value does.
 fn levels(scope: &Scope, node: NodeId, metric: &str) -> (u64, u64) {
-    let samples = scope.samples_of(Source::Node(node), &[metric], Micros::secs(5));
-    [1, 0].map(|age| samples.iter().rev().nth(age).map_or(0, |sample| sample.value as u64)).into()
+    let window = REPORT_INTERVAL.0 * if matches!(metric, BLOOD | CARBON) { 5 } else { 1 };
+    let samples = scope.samples_of(Source::Node(node), &[metric], Micros::secs(13));
+    let mean = |age: u64| {
+        let end = (scope.now().0 / 500_000 * 500_000).saturating_sub(age);
+        let recent = samples.iter().filter(|sample| sample.at.0 < end && sample.at.0 + window >= end);
+        let (sum, count) = recent.fold((0, 0), |(sum, count), sample| (sum + sample.value as u64, count + 1));
+        (sum + count / 2) / count.max(1)
+    };
+    (mean(REPORT_INTERVAL.0), mean(0))
 }
 
 /// Formats a flow in ml/min.
@@ -44,10 +52,10 @@ fn gauge(value: u64, max: u64, hue: Hue, text: String) -> CardLine {
 fn breathing_cards(scope: &Scope) -> Vec<Card> {
     let mut cards = Vec::new();
     for brain in scope.all::<Brain>() {
-        let card = Card::new(brain.id).headline(tr!("CO₂ {}", levels(scope, brain.id, CARBON).1));
+        let card = Card::new(brain.id).headline(tr!("CO2 {}", levels(scope, brain.id, CARBON).1));
         cards.push(match brain.state.is_some_and(Brain::has_fainted) {
             true => card.note(tr!("has fainted"), Hue::Bad),
-            false => card.note(tr!("the target is 40"), Hue::Plain),
+            false => card.note(tr!("target: 40"), Hue::Plain),
         });
     }
     for lungs in scope.all::<Lungs>() {
@@ -57,13 +65,13 @@ fn breathing_cards(scope: &Scope) -> Vec<Card> {
         cards.push(match (lungs.config.hold, requested < BREAKING_POINT) {
             (true, true) => card.note(tr!("breath held"), Hue::Caution).line(urge),
             (true, false) => card.note(tr!("forced to breathe"), Hue::Good).line(urge),
-            (false, _) => card.note(tr!("of air"), Hue::Plain),
+            (false, _) => card.note(tr!("air breathed"), Hue::Plain),
         });
     }
     for heart in scope.all::<Heart>() {
         let ((_, output), max) = (levels(scope, heart.id, BLOOD), heart.config.most.into());
-        let card = Card::new(heart.id).headline(liters(output)).note(tr!("of blood"), Hue::Plain);
-        cards.push(card.line(gauge(output, max, Hue::Series(3), tr!("limit: {}", liters(max)))));
+        let card = Card::new(heart.id).headline(liters(output)).note(tr!("blood pumped"), Hue::Plain);
+        cards.push(card.line(gauge(output, max, Hue::Series(3), String::new())));
     }
     for muscles in scope.all::<Organ>().iter().filter(|organ| organ.config.part == OrganKind::Muscles) {
         let (flow, deficit) = muscles.state.map_or((0, 0), |state| (state.vessels.flow, state.oxygen_deficit));
@@ -84,7 +92,7 @@ fn breathing_cards(scope: &Scope) -> Vec<Card> {
 fn breathing_message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
     Some(match message {
         Message::Body(Body::Blood { microlitres, content }) => {
-            tr!("blood, CO₂ {}", fixed(carbon_pressure(content.concentration(Substance::Carbon, *microlitres)), 0))
+            tr!("blood, CO2 {}", fixed(carbon_pressure(content.concentration(Substance::Carbon, *microlitres)), 0))
         }
         Message::Body(Body::Need { flow }) => tr!("send me {}", liters((*flow).into())),
         Message::Body(Body::Breathe { air }) => tr!("breathe {}", liters((*air).into())),
@@ -100,10 +108,19 @@ fn breathing_event(scope: &Scope, node: NodeId, _: &Event) -> Option<String> {
         [(..1_000, 1_000..), ..] => tr!("{name}: breathing starts again"),
         [(..7_000, air @ 7_000..), ..] => tr!("{name}: breathing rises to {}", liters(air)),
         [_, (..15_000, blood @ 15_000..), _] => tr!("{name} speeds up to {}", liters(blood)),
-        [.., (..44, carbon @ 44..)] => tr!("{name} measures too much CO₂: {carbon}"),
-        [.., (38.., carbon @ ..38)] => tr!("{name} measures too little CO₂: {carbon}"),
+        [.., (..44, carbon @ 44..)] => tr!("{name} measures too much CO2: {carbon}"),
         _ => return None,
     })
+}
+
+/// Returns the urea that a kidney removed between its recent reports, in mg/min.
+fn urea_removal(scope: &Scope, kidney: NodeId) -> f64 {
+    let mut totals = scope.events().filter_map(|(at, node, event)| match event {
+        Event::Books(ledger) if node == kidney => Some((at, ledger.used.get(Substance::Urea))),
+        _ => None,
+    });
+    let rate = totals.next().zip(totals.next_back()).filter(|_| !scope.label(kidney).down);
+    rate.map_or(0.0, |(first, last)| last.1.saturating_sub(first.1) as f64 * 6e4 / last.0.since(first.0).0 as f64)
 }
 
 fn urea_cards(scope: &Scope) -> Vec<Card> {
@@ -112,14 +129,12 @@ fn urea_cards(scope: &Scope) -> Vec<Card> {
     let mut add =
         |node, headline: String, note: String| cards.push(Card::new(node).headline(headline).note(note, Hue::Plain));
     for heart in scope.all::<Heart>() {
-        add(heart.id, tr!("{level} mg/l"), tr!("urea in the blood"));
+        add(heart.id, tr!("{level} mg/l"), tr!("urea in blood"));
     }
     for organ in scope.all::<Organ>() {
         let (rate, note) = match organ.config.part {
             OrganKind::Liver => (organ.config.urea.into(), tr!("urea made")),
-            OrganKind::Kidney => {
-                (organ.state.map_or(0.0, |state| state.urea_removal(organ.config)), tr!("urea removed"))
-            }
+            OrganKind::Kidney => (urea_removal(scope, organ.id), tr!("urea removed")),
             _ => continue,
         };
         add(organ.id, tr!("{} mg/min", fixed(rate, 0)), note);

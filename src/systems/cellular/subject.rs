@@ -10,8 +10,9 @@ use super::protocol::{CellularEvent, Message as Cellular};
 use super::tower::Tower;
 
 pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "handovers", message, event, ..Subject::NONE },
     Subject { id: "channels", cards: |scope| scope.all().iter().map(channels_card).collect(), message, event },
-    Subject { id: "paging", cards: paging_cards, message, event },
+    Subject { id: "paging", cards: paging_cards, message, event: paging_event },
 ];
 
 /// Returns whether a phone's handover at this time takes it back to the tower that it has just left.
@@ -27,12 +28,11 @@ fn channels_card(tower: &Instance<Tower>) -> Card {
     let Some(state) = tower.state else { return Card::new(tower.id) };
     let (used, total) = (state.channels.len() as u32, tower.config.channels);
     let channel = |index: u32| match index {
-        _ if index < used => Chip::solid(tr!("in a call"), owner_hue(tower.node)),
-        _ if index + tower.config.guard >= total => Chip::dashed(tr!("for a handover"), Hue::Caution),
+        _ if index < used => Chip::solid(tr!("call"), owner_hue(tower.node)),
+        _ if index + tower.config.guard >= total => Chip::dashed(tr!("guard"), Hue::Caution),
         _ => Chip::dashed(tr!("free"), Hue::Plain),
     };
-    let lines = (0..total.min(4)).map(|index| CardLine::Item(channel(index), String::new())).collect();
-    let card = Card { lines, ..Card::new(tower.id) };
+    let card = Card::new(tower.id).line(CardLine::Chips(String::new(), (0..total.min(8)).map(channel).collect()));
     match total.saturating_sub(used) {
         0 => card.note(tr!("full: refuses all"), Hue::Bad),
         free if free <= tower.config.guard => card.note(tr!("refuses new calls"), Hue::Caution),
@@ -55,14 +55,11 @@ fn paging_cards(scope: &Scope) -> Vec<Card> {
             phones.clone().find(|phone| is_paged(phone)).map(|phone| tr!("paging {phone}", phone = scope.name(*phone)));
         cards.push(Card::new(tower.id).headline(tr!("area {area}")).note(note.unwrap_or_default(), Hue::Caution));
         if std::mem::replace(&mut last_area, area) != area {
-            let chip = |phone: &NodeId| match is_paged(phone) {
-                true => Chip::solid(scope.name_suffix(*phone), Hue::Caution),
-                false => Chip::light(scope.name_suffix(*phone), Hue::Plain),
-            };
-            card = card.line(CardLine::Chips(tr!("area {area}"), phones.map(chip).collect()));
+            let phones = Chip::light(tr_count!(phones.count(), "{} phone", "{} phones"), Hue::Plain);
+            card = card.line(CardLine::Chips(tr!("area {area}"), vec![phones]));
         }
     }
-    cards.push(card.note(tr!("phones by area"), Hue::Plain));
+    cards.push(card);
     cards
 }
 
@@ -89,7 +86,11 @@ fn event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
         CellularEvent::HandedOver { to, .. } => tr!("{name} is handed over to {}", scope.name(to)),
         CellularEvent::Dropped { from } => tr!("{name} loses {}: the call drops", scope.name(from)),
         CellularEvent::Carries { phone } => tr!("{name} connects the call of {}", scope.name(phone)),
-        CellularEvent::PageAnswered { phone } => tr!("{name} finds {}", scope.name(phone)),
         _ => return None,
     })
+}
+
+fn paging_event(scope: &Scope, core: NodeId, event: &Event) -> Option<String> {
+    let Event::Cellular(CellularEvent::PageAnswered { phone }) = event else { return None };
+    Some(tr!("{name} finds {}", scope.name(*phone), name = scope.name(core)))
 }

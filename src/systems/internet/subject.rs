@@ -65,7 +65,7 @@ fn segment_card(scope: &Scope, host: &Instance<Host>) -> Option<Card> {
     let (card, state) = (Card::new(host.id), host.state?);
     if let Some((_, flow)) = state.sender.flows().next() {
         let (first, count) = (flow.acknowledged(), flow.unacknowledged());
-        let listed = count.min(3);
+        let listed = count.min(2);
         let chips = (first..first + listed).map(|number| Chip::dashed(number, Hue::Series(1)));
         let more = (count > listed).then(|| Chip::light(format!("+{}", count - listed), Hue::Plain));
         let card = card.headline(tr!("{} sent", first + count));
@@ -78,14 +78,12 @@ fn segment_card(scope: &Scope, host: &Instance<Host>) -> Option<Card> {
     let ClientState::Downloading { receiver, .. } = &state.state else { return None };
     let (next, buffered) = (receiver.next(), receiver.buffered());
     let chip = |number: u32| match number {
-        _ if number < next => Chip::solid(number, Hue::Good),
         _ if buffered.contains(&number) => Chip::light(number, Hue::Good),
         _ => Chip::dashed(number, Hue::Plain.bad_if(buffered.last() > Some(&number))),
     };
-    let first = next.saturating_sub(1);
     let card = card
         .headline(tr!("{next} in order"))
-        .line(CardLine::Chips(String::new(), (first..first + 4).map(chip).collect()));
+        .line(CardLine::Chips(String::new(), (next..next + 3).map(chip).collect()));
     let last = scope.samples_of(Source::Node(host.id), &[DELIVERY_TRACK], MAX_STALL).pop();
     Some(match last.map(|last| scope.now().since(last.at)) {
         Some(wait) if wait >= STALL => card.note(tr!("stalled for {}", format_duration(wait)), Hue::Bad),
@@ -111,8 +109,7 @@ fn name_card(scope: &Scope, host: &Instance<Host>) -> Option<Card> {
             let ttl = scope.get::<Host>(NodeId(host.config.names)).map_or(left, |names| names.config.keeps);
             let text = if left == Micros::ZERO { tr!("expired") } else { tr!("{} s left", left.0.div_ceil(1_000_000)) };
             let hue = Hue::Plain.bad_if(scope.label(server).down);
-            let card =
-                card.headline(points_to(server)).note(tr!("failed downloads: {}", state.downloads_abandoned), hue);
+            let card = card.headline(points_to(server)).note(tr!("failures: {}", state.downloads_abandoned), hue);
             card.line(CardLine::Gauge(Bar::new(Label::default(), ratio(left.0, ttl.0), hue, text)))
         }
     })

@@ -15,8 +15,9 @@ pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "characters", cards: character_cards, message, event },
 ];
 
-/// The number of characters on one line of a card.
-const CHARACTERS_PER_LINE: usize = 6;
+/// The number of characters on one line of a card, and on the whole card.
+const CHARACTERS_PER_LINE: usize = 3;
+const MAX_LISTED: usize = 5;
 
 /// A copy of a player's character on a running server.
 pub(super) struct Character<'a> {
@@ -61,7 +62,12 @@ fn character_cards(scope: &Scope) -> Vec<Card> {
         false => Chip::light(scope.name_suffix(character.player), character.hue),
     };
     let card = |zone: &Instance<ZoneServer>| {
-        let chips: Vec<Chip> = characters.iter().filter(|character| character.zone == zone.id).map(chip).collect();
+        let mut others: Vec<Chip> = characters.iter().filter(|character| character.zone == zone.id).map(chip).collect();
+        let mut chips: Vec<Chip> = others.extract_if(.., |chip| chip.hue == Hue::Bad).collect();
+        chips.append(&mut others);
+        let omitted = chips.len().saturating_sub(MAX_LISTED);
+        chips.truncate(MAX_LISTED);
+        chips.extend((omitted > 0).then(|| Chip::light(format!("+{omitted}"), Hue::Plain)));
         let lines = chips.chunks(CHARACTERS_PER_LINE).map(|line| CardLine::Chips(String::new(), line.to_vec()));
         Card { lines: lines.collect(), ..Card::new(zone.id) }
     };

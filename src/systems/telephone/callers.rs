@@ -102,7 +102,7 @@ fn exponential(uniform: f64, mean: f64) -> Micros {
 }
 
 impl Callers {
-    pub(super) fn active_calls(&self) -> usize {
+    fn active_calls(&self) -> usize {
         self.outgoing.values().filter(|outgoing| outgoing.state == CallState::Connected).count()
     }
 

@@ -1,11 +1,14 @@
 //! The state view of a telephone network: the busy circuits of each trunk.
 
 use crate::model::state::{
-    Chip, Diagram, Hue, Marker, Panel, PanelPriority, Sampler, Scope, Shape, StateView, Tracks, Widget, point_on_circle,
+    Chip, Diagram, Hue, Marker, Panel, PanelPriority, Sample, Sampler, Scope, Series, Shape, Source, StateView, Tracks,
+    Widget, point_on_circle,
 };
-use crate::model::{Record, World};
+use crate::model::{Event, Record, RecordKind, World};
+use crate::sim::Micros;
 
 use super::exchange::Exchange;
+use super::protocol::CallEvent;
 use super::subject::SUBJECTS;
 
 pub(super) const VIEW: StateView =
@@ -13,13 +16,22 @@ pub(super) const VIEW: StateView =
 
 const CONNECTED: [&str; 2] = ["connected", "mass connected"];
 const BLOCKED: [&str; 2] = ["blocked", "mass blocked"];
-
+/// The busy circuits of an exchange that has a single trunk.
+const BUSY_TRACK: &str = "busy circuits";
+const BUSY_WINDOW: Micros = Micros::secs(60);
 /// The uses of a circuit.
 const USES: [(&str, Hue); 3] = [("call", Hue::Series(0)), ("detour", Hue::Caution), ("contest call", Hue::Series(3))];
 
 fn count_calls(record: &Record, world: &World, tracks: &mut Tracks) {
     tracks.count(&CONNECTED, record, world);
     tracks.count(&BLOCKED, record, world);
+    if let RecordKind::Fact(Event::Telephone(CallEvent::Seized { peer, .. } | CallEvent::Freed { peer, .. })) =
+        record.what
+        && let Some((Some(exchange), ..)) = world.node(record.node).and_then(|node| node.component::<Exchange>())
+        && exchange.switch.neighbours().count() == 1
+    {
+        tracks.add_to_node(BUSY_TRACK, record, exchange.switch.busy(peer) as i64);
+    }
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
@@ -69,6 +81,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         }
     }
     let calls = vec![scope.rate("connected", Hue::Good, &CONNECTED), scope.rate("blocked", Hue::Bad, &BLOCKED)];
+    let busy = exchanges.iter().take(1).filter(|_| exchanges.len() == 2).map(|exchange| {
+        let samples = scope.samples_of(Source::Node(exchange.id), &[BUSY_TRACK], BUSY_WINDOW);
+        let points = samples.iter().map(Sample::point).collect();
+        Series { name: scope.name(exchange.id).to_owned(), hue: Hue::Series(0), points, is_line: true }
+    });
+    let busy = scope.plot(BUSY_WINDOW, "", busy.collect());
     let map = Widget::Diagram(Diagram { aspect: (1.3, 2.2), shapes, markers });
     vec![
         Panel::new(
@@ -82,5 +100,6 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             USES.iter().zip(is_used).filter(|(_, used)| *used).map(|((name, hue), _)| Chip::solid(name, *hue)),
         ),
         Panel::new("calls", PanelPriority::Detail, "Calls", "", scope.rate_plot(calls)),
+        Panel::new("busy-circuits", PanelPriority::Detail, "Busy circuits", "", busy),
     ]
 }

@@ -1,6 +1,8 @@
 //! The subject of the telephone lesson: the call on each circuit, and the calls that find none.
 
-use crate::model::state::{Bar, Card, CardLine, Chip, Hue, LOG_WINDOW_DURATION, Label, Scope, Subject, ratio};
+use crate::model::state::{
+    Bar, Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Label, Scope, Subject, ratio,
+};
 use crate::model::{Event, Message, Record, RecordKind};
 use crate::sim::{Micros, NodeId};
 
@@ -12,53 +14,52 @@ pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "circuits", cards, messa
 
 /// A larger trunk is drawn as a gauge.
 const MAX_DRAWN_CIRCUITS: u32 = 5;
-/// The number of latest calls whose outcome is shown.
-const MAX_OUTCOMES: usize = 8;
+const CIRCUITS_PER_LINE: usize = 3;
 
-/// Returns a call's serial number.
+/// Returns the last two digits of a call's serial number.
 fn number(call: u64) -> u64 {
-    call % 1_000_000
+    call % 100
 }
 
+/// Returns cards only for two exchanges, which have a single trunk.
 fn cards(scope: &Scope) -> Vec<Card> {
-    let mut cards = Vec::new();
-    for exchange in scope.all::<Exchange>() {
-        let (mut card, circuits) = (Card::new(exchange.id), exchange.config.circuits);
-        // Only the first trunk is shown, which is the only one between two exchanges.
-        if let Some((switch, peer)) =
-            exchange.state.and_then(|state| Some((&state.switch, state.switch.neighbours().next()?)))
-        {
-            let busy = switch.busy(peer) as u32;
-            let chip = |cic: u32| match switch.circuits(peer).find(|(other, _)| *other == cic) {
-                Some((_, call)) => Chip::solid(number(call), Hue::Series(0)),
-                None => Chip::dashed("–", Hue::Plain),
-            };
-            let line = match circuits <= MAX_DRAWN_CIRCUITS {
-                true => CardLine::Chips(String::new(), (1..=circuits).map(chip).collect()),
-                false => {
-                    CardLine::Gauge(Bar::new(Label::default(), ratio(busy.into(), circuits.into()), Hue::Series(0), ""))
-                }
-            };
-            let note = if busy >= circuits { tr!("no free circuit") } else { tr!("circuits busy") };
-            card =
-                card.headline(tr!("{busy} of {circuits}")).note(note, Hue::Plain.bad_if(busy >= circuits)).line(line);
-        }
-        cards.push(card);
-    }
-    for callers in scope.all::<Callers>() {
-        let outcome = |record: &Record| match record.what {
-            RecordKind::Measure { name: "connected", .. } => Some(Chip::light("✓", Hue::Good)),
-            RecordKind::Measure { name: "blocked", .. } => Some(Chip::solid("×", Hue::Bad)),
-            _ => None,
-        };
-        let mut outcomes: Vec<Chip> =
-            scope.records(LOG_WINDOW_DURATION).rev().filter_map(outcome).take(MAX_OUTCOMES).collect();
-        outcomes.reverse();
-        let card = Card::new(callers.id).headline(tr!("{} talking", callers.state.map_or(0, Callers::active_calls)));
-        cards
-            .push(card.note(tr!("latest calls, × refused"), Hue::Plain).line(CardLine::Chips(String::new(), outcomes)));
-    }
+    let exchanges = scope.all::<Exchange>();
+    let [a, b] = &exchanges[..] else { return Vec::new() };
+    let mut cards = vec![exchange_card(a, b.id), exchange_card(b, a.id)];
+    let outcome = scope.records(LOG_WINDOW_DURATION).rev().find_map(|record| match record.what {
+        RecordKind::Measure { name: "connected", .. } => Some((tr!("connected"), Hue::Good)),
+        RecordKind::Measure { name: "blocked", .. } => Some((tr!("refused"), Hue::Bad)),
+        _ => None,
+    });
+    let (outcome, hue) = outcome.unwrap_or(("–".to_owned(), Hue::Plain));
+    let card = |callers: &Instance<Callers>| Card::new(callers.id).headline(&outcome).note(tr!("latest call"), hue);
+    cards.extend(scope.all().iter().map(card));
     cards
+}
+
+fn exchange_card(exchange: &Instance<Exchange>, peer: NodeId) -> Card {
+    let Some(Exchange { switch }) = exchange.state else { return Card::new(exchange.id) };
+    let (busy, circuits) = (switch.busy(peer) as u32, exchange.config.circuits);
+    let note = if busy >= circuits { tr!("no free circuit") } else { tr!("circuits busy") };
+    let card =
+        Card::new(exchange.id).headline(tr!("{busy} of {circuits}")).note(note, Hue::Plain.bad_if(busy >= circuits));
+    if circuits > MAX_DRAWN_CIRCUITS {
+        return card.line(CardLine::Gauge(Bar::new(
+            Label::default(),
+            ratio(busy.into(), circuits.into()),
+            Hue::Series(0),
+            "",
+        )));
+    }
+    let chip = |cic: u32| match switch.circuits(peer).find(|(other, _)| *other == cic) {
+        Some((_, call)) => Chip::solid(number(call), Hue::Series(0)),
+        None => Chip::dashed("–", Hue::Plain),
+    };
+    let chips: Vec<Chip> = (1..=circuits).map(chip).collect();
+    Card {
+        lines: chips.chunks(CIRCUITS_PER_LINE).map(|line| CardLine::Chips(String::new(), line.to_vec())).collect(),
+        ..card
+    }
 }
 
 fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
