@@ -56,9 +56,7 @@ fn route_cards(scope: &Scope) -> Vec<Card> {
         let is_broken = scope.label(next).down || router.node.link(next).is_none_or(|link| link.cut);
         card.headline(hops(cost.max(1))).note(format!("→ {}", scope.name(next)), Hue::Plain.bad_if(is_broken))
     };
-    let clients = scope.all::<Host>().into_iter().filter(|host| host.config.role == HostRole::Client);
-    let progress = clients.filter_map(|host| Some(Card { lines: Vec::new(), ..segment_card(scope, &host)? }));
-    scope.all::<Router>().iter().map(card).chain(progress).collect()
+    scope.all::<Router>().iter().map(card).collect()
 }
 
 fn segment_card(scope: &Scope, host: &Instance<Host>) -> Option<Card> {
