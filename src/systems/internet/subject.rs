@@ -73,7 +73,9 @@ fn segment_card(scope: &Scope, host: &Instance<Host>) -> Option<Card> {
             false => card.note(tr!("awaits acks for"), Hue::Plain),
         });
     }
-    let ClientState::Downloading { receiver, .. } = &state.state else { return None };
+    let ClientState::Downloading { receiver, .. } = &state.state else {
+        return (host.config.role != HostRole::Names).then(|| card.note(tr!("idle"), Hue::Plain));
+    };
     let (next, buffered) = (receiver.next(), receiver.buffered());
     let chip = |number: u32| match number {
         _ if buffered.contains(&number) => Chip::light(number, Hue::Good),
