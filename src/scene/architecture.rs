@@ -52,7 +52,8 @@ pub(super) fn draw_bottleneck(scene: &Scene, placer: &mut TextPlacer, layer: &mu
     let utilization = format_percent(utilization);
     let text = if is_saturated { tr!("bottleneck {utilization}") } else { tr!("busiest {utilization}") };
     let mut is_labeled = false;
-    for (_, _, sprite) in scene.shapes().filter(|(_, node, _)| node.template == template && node.status == Status::Up) {
+    let running = scene.shapes().filter(|(_, node, _)| node.template == template && node.status == Status::Up);
+    for (_, _, sprite) in running.filter(|(.., sprite)| sprite.card.is_none()) {
         let radius = scene.radius(sprite) + 5.0;
         layer.circle(
             sprite.at,

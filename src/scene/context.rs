@@ -6,7 +6,7 @@ use crate::sim::{NodeId, SortedMap, Status};
 
 use super::collapsed::CollapsedGroups;
 use super::fit::glyph_scale;
-use super::geometry::{BoundingBox, Path, Point, length};
+use super::geometry::{BoundingBox, Path, Point, clamp, length};
 use super::glyph::{Sprite, draw_card, edge_distance, glyph_for_kind, half_size, radius};
 use super::layer::{Layer, Pen};
 use super::layout::Layout;
@@ -19,6 +19,9 @@ pub(super) const MAX_DETAILED: usize = 300;
 /// Glyphs below this scale are drawn without details, unless there are only a few.
 const MIN_DETAILED_SCALE: f32 = 0.42;
 const FEW_NODES: usize = 48;
+/// The least distance from a removed node to the edge of a step's canvas, and from a link to a card, in pixels.
+const REMOVED_MARGIN: f32 = 32.0;
+const CARD_CLEARANCE: f32 = 16.0;
 
 /// Fills `sprites`, indexed by node ID, for all current and removed nodes.
 pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites: &mut Vec<Option<Sprite>>) {
@@ -28,8 +31,13 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
     // Messages may still refer to a removed node. Its glyph and group are no longer known.
     let draws_all = (0..glyphs.len() as u32).all(|template| view.draws(template) || layout.focus().hides(template));
     let removed_sprite = |id: NodeId| {
-        let at = layout.position(id).filter(|_| draws_all)?;
-        Some(Sprite { at: view.to_screen(at), glyph: Glyph::Worker, family: Family::Work, card: None })
+        let mut at = view.to_screen(layout.position(id).filter(|_| draws_all)?);
+        // The others have closed ranks, which may have moved its place off the canvas.
+        if layout.focus().respaces {
+            at.x = clamp(at.x, REMOVED_MARGIN, view.width - REMOVED_MARGIN);
+            at.y = clamp(at.y, view.insets.top + REMOVED_MARGIN, view.height - view.insets.bottom - REMOVED_MARGIN);
+        }
+        Some(Sprite { at, glyph: Glyph::Worker, family: Family::Work, card: None })
     };
     for (next, node) in world.nodes() {
         while id < next {
@@ -190,6 +198,15 @@ impl<'a> Scene<'a> {
         radius(sprite.glyph) * self.scale
     }
 
+    /// Widens the bend of a link along a unit vector until it passes a card, on the side where the canvas has room.
+    fn clear_of_cards(&self, bend: f32, middle: Point, (nx, ny): (f32, f32)) -> f32 {
+        let Some(half) = self.layout.card_size() else { return bend };
+        let needed = (nx.abs() * half.x + ny.abs() * half.y) * 1.1 + CARD_CLEARANCE;
+        let wide = bend.abs().max(needed).copysign(bend);
+        let has_room = |bend: &f32| self.is_visible(middle.offset(nx, ny, *bend), -4.0);
+        [wide, -wide].into_iter().find(has_room).unwrap_or(bend)
+    }
+
     /// Returns the path from one node to another, or `None` if either has no position or their positions coincide.
     pub fn path(&self, from: NodeId, to: NodeId) -> Option<Path> {
         let (a, b) = (self.sprite(from)?, self.sprite(to)?);
@@ -214,7 +231,7 @@ impl<'a> Scene<'a> {
             let (from, to) = (a.at.offset(ux, uy, start_inset), b.at.offset(-ux, -uy, end_inset));
             return Some(Path::straight(from, to));
         }
-        let via = middle.offset(-uy, ux, bend * 2.0);
+        let via = middle.offset(-uy, ux, self.clear_of_cards(bend, middle, (-uy, ux)) * 2.0);
         let exit_point = |sprite: &Sprite| {
             let (dx, dy) = (via.x - sprite.at.x, via.y - sprite.at.y);
             let distance = length(dx, dy).max(1e-3);

@@ -1,11 +1,11 @@
 //! Marks what a story is about: the nodes that change or wait, and the numbered events that led to a result.
 
-use crate::sim::NodeId;
+use crate::sim::{CompactSort, NodeId};
 
 use super::context::Scene;
 use super::display_list::DisplayList;
 use super::geometry::{BoundingBox, Path, Point};
-use super::layer::{Item, Layer, Pen, Text};
+use super::layer::{Dash, Item, Layer, Pen, Text};
 use super::narration::Pin;
 use super::placer::TextPlacer;
 use super::theme::ColorRole;
@@ -39,7 +39,17 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
     }
     let mut taken: Vec<Point> = Vec::new();
     let mut labels = Vec::new();
-    for pin in &narration.pins {
+    let mut removed: Vec<NodeId> = narration.pins.iter().flat_map(|pin| [Some(pin.from), pin.to]).flatten().collect();
+    removed.retain(|id| scene.world.node(*id).is_none());
+    removed.compact_sort();
+    removed.dedup();
+    removed.into_iter().for_each(|id| draw_removed(scene, placer, &mut list.live, id));
+    for (index, pin) in narration.pins.iter().enumerate() {
+        // The messages to a stack share one link.
+        let shapes = |pin: &Pin| (pin.number, scene.layout.anchor(pin.from), pin.to.map(|to| scene.layout.anchor(to)));
+        if narration.pins[..index].iter().any(|other| shapes(other) == shapes(pin)) {
+            continue;
+        }
         let Some(at) = draw_pin(scene, list, pin, &taken) else { continue };
         taken.push(at);
         let BoundingBox { min, max } = BoundingBox::around(at, PIN_RADIUS);
@@ -47,8 +57,17 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
         labels.push(Text { size: 11.5, weight: 600, ..Text::label(at, pin.label, pin_color(pin.is_fault)) });
     }
     for label in labels.iter().filter(|label| !label.text.is_empty()) {
-        placer.place_near(&mut list.live, PIN_RADIUS + 3.0, label);
+        placer.place_near(&mut list.over, PIN_RADIUS + 3.0, label);
     }
+}
+
+/// Draws the outline of a node that is gone, where it was.
+fn draw_removed(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: NodeId) {
+    let Some(sprite) = scene.sprite(id) else { return };
+    let radius = scene.radius(sprite);
+    layer.circle(sprite.at, radius, None, Some(Pen::new(ColorRole::Muted, 1.25).dash(Dash::Dashed)));
+    layer.cross(sprite.at, radius * 0.35, Pen::new(ColorRole::Muted, 1.5));
+    placer.place_near(layer, radius + 2.0, &Text::label(sprite.at, scene.world.name(id), ColorRole::Muted));
 }
 
 /// Draws a timer that runs down at a node's top right corner, with its name.

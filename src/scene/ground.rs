@@ -152,7 +152,10 @@ fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas
             .map(|at| Text { weight: 600, ..Text::label(at, "partition", ColorRole::WarnText) })
             .any(|label| placer.place_near(&mut list.ground, 8.0, &label));
         let labels_all = links.len() <= MAX_TIMED_LINKS && !scene.view.is_small();
-        label_delays(scene, &mut placer, &mut list.ground, links, labels_all);
+        // The evidence needs the room beside the links.
+        if scene.narration.pins.is_empty() {
+            label_delays(scene, &mut placer, &mut list.ground, links, labels_all);
+        }
     }
     for (min, max) in list.ground.texts[first..].iter().map(Text::extent) {
         list.placer.reserve(min, max);
@@ -189,7 +192,7 @@ fn cache_key(scene: &Scene) -> u64 {
         template.calls.iter().for_each(|(callee, _)| hasher.write_word(index << 32 | u64::from(*callee)));
     }
     view.only.iter().for_each(|template| hasher.write_word(u64::from(*template) | 1 << 32));
-    hasher.write_word(u64::from(scene.collapsed.is_some()));
+    (scene.collapsed.is_some(), scene.narration.pins.is_empty()).hash(&mut hasher);
     // Zero is reserved for a list that was never built.
     hasher.finish() | 1
 }

@@ -39,11 +39,15 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
     }
 }
 
+const CLOCK_SKEW: &str = "clock skew";
+
 /// Returns the frame of a node that is drawn as a card. Its status is only a fault or a queue.
 pub(super) fn card_frame(scene: &Scene, id: NodeId, node: &Node, sprite: &Sprite) -> Option<CardFrame> {
     let half_size = sprite.card?;
     let is_down = node.status != Status::Up;
-    let has_status = is_down || node.queue_len() > 0 || node.slow >= MIN_SLOWDOWN || fault_label(scene, node).is_some();
+    // A wrong clock has an icon, and a card may say by how much.
+    let has_fault = fault_label(scene, node).is_some_and(|fault| fault != CLOCK_SKEW);
+    let has_status = is_down || node.queue_len() > 0 || node.slow >= MIN_SLOWDOWN || has_fault;
     let status = has_status.then(|| match describe(scene, id) {
         (_, short, color) if !is_down && !short.is_empty() => (short, color),
         (long, _, color) => (long, color),
@@ -128,7 +132,7 @@ fn fault_label(scene: &Scene, node: &Node) -> Option<&'static str> {
         () if node.disk.stuck => Some("disk failed"),
         () if node.disk.forgets => Some("fsync ignored"),
         () if scene.world.has_slow_disk(node) => Some("disk slow"),
-        () if node.clock != Default::default() => Some("clock skew"),
+        () if node.clock != Default::default() => Some(CLOCK_SKEW),
         () => None,
     }
 }

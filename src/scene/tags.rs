@@ -38,7 +38,7 @@ pub(crate) struct Tag {
 
 impl Tag {
     fn half_size(&self) -> Point {
-        Point::new(text_width(&self.text, self.size * bold_factor(600)) * 0.46 + 7.0, self.size * 0.5 + 4.5)
+        Point::new(text_width(&self.text, self.size * bold_factor(600)) * 0.49 + 7.0, self.size * 0.5 + 4.5)
     }
 
     /// Draws the label with its center at a point.
@@ -72,7 +72,10 @@ impl Carrier<'_> {
         let (_, dx, dy) = self.path.at(0.5);
         let margin = ((dx.abs() * half.x + dy.abs() * half.y + 4.0) / length).min(0.5);
         let (on_path, ..) = self.path.at(margin + (1.0 - 2.0 * margin) * progress);
-        let at = on_path.offset(-dy, dx, tag.side * (GAP + (dy.abs() * half.x * 0.9).max(dx.abs() * half.y)));
+        // A label that is longer than its link passes the nodes.
+        let round_ends = self.ends.iter().filter_map(|id| scene.sprite(*id)).filter(|sprite| sprite.card.is_none());
+        let gap = round_ends.filter(|_| margin == 0.5).map(|sprite| scene.radius(sprite) + 4.0).fold(GAP, f32::max);
+        let at = on_path.offset(-dy, dx, tag.side * (gap + (dy.abs() * half.x * 0.9).max(dx.abs() * half.y)));
         let view = scene.view;
         let x = clamp(at.x, half.x + 2.0, view.width - half.x - 2.0);
         let y = clamp(at.y, half.y + 2.0, view.height - scene.narration.footer.height - half.y - 2.0);

@@ -1,10 +1,10 @@
 //! Puts a story into words: the few numbered events of an experiment, or every part of a request.
 
-use crate::model::World;
 use crate::model::names::Vocabulary;
 use crate::model::state::format_duration;
+use crate::model::{MessageRole, World};
 use crate::scenario::LessonStep;
-use crate::sim::{CompactSort, NodeId, Payload, SortedMap, Time};
+use crate::sim::{CompactSort, DropReason, NodeId, Payload, SortedMap, Time};
 
 use super::recording::{Completion, Hop, Incident, IncidentKind, Recording, Wait, is_client};
 use super::selection::MAX_RARE;
@@ -13,6 +13,8 @@ use super::{Brief, Story};
 /// The most numbered events of a result, and of one name among them.
 const MAX_EVIDENCE: usize = 6;
 const MAX_ALIKE: usize = 2;
+/// The longest list of the labels of a broadcast.
+const MAX_LIST_CHARS: usize = 44;
 /// The most actions among them, so that a long script leaves room for its effects.
 const MAX_ACTIONS: usize = 3;
 
@@ -60,6 +62,7 @@ enum Rank {
 struct Writer<'a> {
     world: &'a World,
     brief: &'a Brief,
+    recording: &'a Recording,
     candidates: Vec<Candidate>,
 }
 
@@ -72,7 +75,7 @@ pub(super) fn add(
     step: Option<&LessonStep>,
     (request, is_crowded): (Option<usize>, bool),
 ) {
-    let mut writer = Writer { world, brief, candidates: Vec::new() };
+    let mut writer = Writer { world, brief, recording, candidates: Vec::new() };
     for hop in &story.hops {
         let wait =
             hop.timer.map(|timer| recording.timers[timer]).filter(|wait| is_notable(wait, recording, story.from));
@@ -109,6 +112,8 @@ pub(super) fn add(
         let rank = match incident.kind {
             _ if request.is_some() && !is_followed && incident.kind != IncidentKind::Action => continue,
             IncidentKind::Action => Rank::Cause,
+            IncidentKind::Setting if sentences.is_empty() => Rank::Event,
+            IncidentKind::Setting => continue,
             IncidentKind::Declared if step.is_some() => Rank::Sentence,
             IncidentKind::Declared => continue,
             // A sentence of the step replaces what it describes.
@@ -127,7 +132,9 @@ pub(super) fn add(
     let mut ended: Vec<usize> = threads.clone();
     ended.compact_sort();
     ended.dedup();
-    let is_told = |end: &Completion| end.at <= story.to && (request.is_some() || is_client(world, end.node));
+    let is_told = |end: &Completion| {
+        end.at <= story.to && brief.shows(end.node, world) && (request.is_some() || is_client(world, end.node))
+    };
     for end in ended.iter().filter_map(|thread| recording.threads[*thread].completion).filter(is_told) {
         let (name, latency) = (writer.name(end.node), format_duration(end.latency));
         let text =
@@ -137,6 +144,10 @@ pub(super) fn add(
     }
     // A message that was only in flight at the action did not lead to it.
     writer.candidates.retain(|candidate| candidate.caption.at >= story.from || !is_crowded);
+    if step.and_then(|step| step.story.as_ref()).is_some_and(|declared| !declared.follow.is_empty()) {
+        let earlier = writer.candidates.iter_mut().filter(|candidate| candidate.caption.at < story.from);
+        earlier.for_each(|candidate| candidate.rank = Rank::Hop);
+    }
     story.captions = match (request, story.hold) {
         (Some(_), _) => writer.into_all(),
         (None, Some(hold)) => writer.into_evidence(hold),
@@ -155,6 +166,11 @@ fn is_notable(wait: &Wait, recording: &Recording, from: Time) -> bool {
     let is_rare = || recording.timers.iter().filter(|other| other.name == wait.name).nth(MAX_RARE / 2).is_none();
     let is_awaited = wait.fired.since(from).0 * 4 >= wait.fired.since(wait.set).0;
     wait.is_continuation || !wait.is_client && is_awaited && is_rare()
+}
+
+/// Returns a label in quotation marks, unless it is a quotation.
+fn quoted(label: &str) -> String {
+    if label.contains('“') { label.to_owned() } else { format!("“{label}”") }
 }
 
 impl Writer<'_> {
@@ -181,48 +197,77 @@ impl Writer<'_> {
         self.push(wait.fired, text, Place::Node(wait.node), false, rank, wait.name);
     }
 
+    fn add_loss(&mut self, hop: &Hop, reason: DropReason) {
+        let (label, receiver) = (quoted(&hop.label), self.world.name(hop.to));
+        let is_news = |incident: &Incident| incident.node == hop.to && incident.is_fault;
+        let (text, rank) = match reason {
+            DropReason::Recalled => (tr!("{label} to {receiver} is canceled"), Rank::FirstHop),
+            // Everyone has seen that the node is down.
+            DropReason::Down if !self.recording.incidents.iter().any(is_news) => {
+                (tr!("{label} is lost: {}", reason.sentence(receiver)), Rank::Event)
+            }
+            _ => (tr!("{label} is lost: {}", reason.sentence(receiver)), Rank::Loss),
+        };
+        let (place, is_fault) = (Place::Hop(hop.from, hop.to), reason != DropReason::Recalled);
+        self.push(hop.handled, text, place, is_fault, rank, "lost").places[0].1.clone_from(&hop.label);
+    }
+
     fn add_hop(&mut self, hop: &Hop, all: &[Hop], is_detailed: bool) {
         let (from, to, label) = (self.name(hop.from), self.name(hop.to), &hop.label);
         let (name, place) = (hop.message.name(), Place::Hop(hop.from, hop.to));
         if let Some(reason) = hop.lost {
-            let text = tr!("“{label}” is lost: {}", reason.sentence(self.world.name(hop.to)));
-            self.push(hop.handled, text, place, true, Rank::Loss, "lost").places[0].1.clone_from(label);
+            self.add_loss(hop, reason);
         } else if hop.waited.0 > hop.ended.unwrap_or(hop.sent).since(hop.sent).0 {
-            let text = tr!("“{label}” waits {} in the queue of {to}", format_duration(hop.waited));
+            let text = tr!("{} waits {} in the queue of {to}", quoted(label), format_duration(hop.waited));
             self.push(hop.ended.unwrap_or(hop.sent), text, Place::Node(hop.to), true, Rank::Wait, "queued");
         }
         // A broadcast is one event, and so are the replies to it.
         let crosses_with = |other: &&Hop| {
-            other.message.name() == name
-                && (other.from == hop.from || other.to == hop.to)
-                && other.lost.is_some() == hop.lost.is_some()
-                && Some(other.sent) < hop.ended
-                && Some(hop.sent) < other.ended
+            other.record == hop.record
+                || other.message.name() == name
+                    && (other.from == hop.from || other.to == hop.to)
+                    && other.lost.is_some() == hop.lost.is_some()
+                    && Some(other.sent) < hop.ended
+                    && Some(hop.sent) < other.ended
         };
-        let together: Vec<&Hop> =
-            all.iter().filter(|other| other.record == hop.record || crosses_with(other)).collect();
+        let together: Vec<&Hop> = all.iter().filter(crosses_with).collect();
         if together.first().is_some_and(|first| first.record != hop.record) || hop.lost.is_some() && !is_detailed {
             return;
         }
-        let senders = together.iter().filter(|other| other.from != hop.from).count() + 1;
-        let receivers = together.iter().filter(|other| other.to != hop.to).count() + 1;
-        let mut labels: Vec<&str> = together.iter().map(|other| &*other.label).collect();
-        labels.dedup();
-        let carried = if labels.len() == 2 { labels.join(" / ") } else { label.clone() };
+        let is_repeat = |other: &Hop| {
+            other.from == hop.from && other.message == hop.message && other.ended.is_some_and(|end| end <= hop.sent)
+        };
+        if together.len() == 1 && hop.message.form() == MessageRole::Request && all.iter().any(is_repeat) {
+            let text = tr!("{from} sends {} again", quoted(label));
+            self.push(hop.sent, text, place, false, Rank::Wait, "repeated").places[0].1.clone_from(label);
+            return;
+        }
+        // Not every copy of a large broadcast is followed.
+        let thread = self.recording.threads[hop.thread].hops.iter().map(|index| &self.recording.hops[*index]);
+        let copies = thread.filter(crosses_with).filter(|_| together.len() > 1).chain(together.iter().copied());
+        let count = |end: fn(&Hop) -> NodeId| {
+            copies.clone().map(|copy| (end(copy), ())).collect::<SortedMap<NodeId, ()>>().len()
+        };
+        let (senders, receivers) = (count(|copy| copy.from), count(|copy| copy.to));
+        let mut labels: Vec<&str> = Vec::new();
+        let mut places: Vec<(Place, String)> = Vec::new();
+        for other in &together {
+            let is_new = !labels.contains(&&*other.label);
+            labels.extend(is_new.then_some(&*other.label));
+            places.push((Place::Hop(other.from, other.to), if is_new { other.label.clone() } else { String::new() }));
+        }
+        let carried = match labels.join(" / ") {
+            joined if labels.len() <= 2 || joined.chars().count() <= MAX_LIST_CHARS => joined,
+            _ => tr!("{} different messages", labels.len()),
+        };
         let text = match (senders, receivers) {
             (1, 1) => format!("{from} → {to}: {carried}"),
-            (1, _) => tr!("{from} → {receivers} nodes: “{carried}”"),
-            _ => tr!("{senders} nodes → {to}: “{carried}”"),
+            (1, _) => tr!("{from} → {receivers} nodes: {carried}"),
+            _ => tr!("{senders} nodes → {to}: {carried}"),
         };
         let is_first = self.candidates.iter().all(|other| other.name != name);
-        let caption = self.push(hop.sent, text, place, false, if is_first { Rank::FirstHop } else { Rank::Hop }, name);
-        caption.places.clear();
-        for other in together {
-            let is_new = caption.places.iter().all(|(_, label)| *label != other.label);
-            caption
-                .places
-                .push((Place::Hop(other.from, other.to), if is_new { other.label.clone() } else { String::new() }));
-        }
+        let rank = if is_first { Rank::FirstHop } else { Rank::Hop };
+        self.push(hop.sent, text, place, false, rank, name).places = places;
     }
 
     fn add_incident(&mut self, incident: &Incident, rank: Rank) {

@@ -3,7 +3,7 @@
 use crate::model::names::Vocabulary;
 use crate::model::state::{Scope, Subject, message_label};
 use crate::model::{Record, RecordKind, World};
-use crate::scenario::{ConditionWatcher, Experiment, LessonStep, StoryCaption};
+use crate::scenario::{ConditionWatcher, Experiment, LessonStep, SimAction, StoryCaption};
 use crate::sim::{Micros, NodeId, RecordId, Time};
 use crate::timeline::{BranchId, ScriptRunner, Timeline};
 
@@ -211,16 +211,22 @@ impl Planner {
         let (scope, run) = (scope(&self.timeline), self.timeline.run());
         self.records.iter().for_each(|record| recording.observe(record, &scope));
         if let Some(timed) = self.timeline.actions()[applied..self.timeline.applied_count()].last() {
-            recording.note_action(&self.records, self.timeline.name_action(timed));
+            let is_later = self.timeline.reader_actions().first().is_some_and(|first| first != timed);
+            let is_scripted = run.experiment().is_some_and(|experiment| experiment.step().script().len() > 1);
+            let is_setting = matches!(timed.act, SimAction::Dial { .. } | SimAction::Set { .. });
+            let kind = if is_setting && is_later && is_scripted { IncidentKind::Setting } else { IncidentKind::Action };
+            recording.note_action(&self.records, self.timeline.name_action(timed), kind);
         }
         run.violations()[violations..].iter().for_each(|violation| recording.note_violation(violation, &run.world));
         let now = run.world.now();
         if now < self.from {
             return;
         }
-        let Some(first) = self.records.first() else { return };
+        if self.records.is_empty() {
+            return;
+        }
         for (_, caption) in self.captions.extract_if(.., |(watcher, _)| run.meets(watcher, &self.records, self.from)) {
-            recording.note_caption(&caption, first, &run.world);
+            recording.note_caption(&caption, &self.records, &run.world);
         }
         if self.hold_watcher.take_if(|watcher| run.meets(watcher, &self.records, self.from)).is_some() {
             self.hold = Some((now, 0));

@@ -97,9 +97,12 @@ impl<'a> Selection<'a> {
     /// Follows as much of a thread as fits: its first loss, the chain to its end, and then the rest without repeats.
     fn follow_thread(&mut self, thread: usize, limit: usize) {
         let recording = self.recording;
-        let hops: Vec<usize> = self.visible_hops(&recording.threads[thread]).take(MAX_FOLLOWED).collect();
+        let hops: Vec<usize> = self.visible_hops(&recording.threads[thread]).collect();
         let chain_to = |hop: Option<usize>| {
-            let mut chain: Vec<usize> = recording.ancestors(hop).filter(|hop| hops.contains(hop)).collect();
+            let mut chain: Vec<usize> = recording
+                .ancestors(hop)
+                .filter(|hop| self.is_visible[*hop] && self.hop(*hop).thread == thread)
+                .collect();
             chain.reverse();
             chain
         };
@@ -107,7 +110,7 @@ impl<'a> Selection<'a> {
         let end = recording.threads[thread].completion.and_then(|completion| completion.hop);
         let mut order = [chain_to(loss), chain_to(end)].concat();
         let route = |hop: &Hop| (hop.from, hop.to, hop.message.name(), hop.lost.is_some());
-        for hop in hops {
+        for hop in hops.into_iter().take(MAX_FOLLOWED) {
             if order.iter().all(|other| route(self.hop(*other)) != route(self.hop(hop))) {
                 order.push(hop);
             }
@@ -292,6 +295,7 @@ impl<'a> Selection<'a> {
                 IncidentKind::Violation => 8,
                 IncidentKind::Milestone | IncidentKind::Subject | IncidentKind::Declared => 4,
                 IncidentKind::Measured | IncidentKind::Recovery | IncidentKind::Fault | IncidentKind::Action => 2,
+                IncidentKind::Setting => 0,
             };
             recording
                 .locate(incident.record)
@@ -327,7 +331,7 @@ impl<'a> Selection<'a> {
             .find(|thread| thread.start < start);
         let is_earlier = |hop: &usize| {
             let hop = self.hop(*hop);
-            hop.ended.is_some_and(|end| end <= start) && self.brief.shows_link(hop.from, hop.to, self.world)
+            hop.ended.is_some() && hop.handled <= start && self.brief.shows_link(hop.from, hop.to, self.world)
         };
         let earlier: Vec<usize> =
             begun.into_iter().flat_map(|thread| thread.hops.iter().rev().copied()).filter(is_earlier).collect();

@@ -13,7 +13,7 @@ const CROWD_SECONDS: f64 = 3.5;
 const WAITING_SECONDS: f64 = 2.0;
 /// The longest that one wait plays if nothing else happens.
 const MAX_WAIT_SECONDS: f64 = 1.4;
-/// A label is shown from the first frame after its send, so its hop takes this much longer than reading it.
+/// A label is shown from the first frame after its send, so it gets this much more time than reading takes.
 const HOP_MARGIN_SECONDS: f64 = 0.12;
 /// How long the picture shows an action before anything moves, and the end before it is held.
 const BEAT_SECONDS: f64 = 0.5;
@@ -44,7 +44,7 @@ pub(super) fn pace(story: &Story, brief: &Brief, is_crowded: bool) -> Pace {
         let replaced_at = story.captions.get(index + 2).map_or(story.to, |next| next.at);
         let is_kept = story.captions.len() <= index + 2 && story.hold.is_none();
         let shown = distribute(story, brief, is_crowded, &demands).seconds_between(caption.at, replaced_at);
-        let missing = reading_seconds(&caption.text) - shown;
+        let missing = reading_seconds(&caption.text) + HOP_MARGIN_SECONDS - shown;
         // The stop comes where the caption is about to go, unless that is the moment at which it appeared.
         let latest = story.captions[index..].iter().take(2).map(|caption| caption.at).rfind(|at| *at < replaced_at);
         if let Some(at) = latest.filter(|_| missing > 0.0 && !is_kept) {
@@ -68,7 +68,7 @@ fn distribute(story: &Story, brief: &Brief, is_crowded: bool, demands: &[Demand]
     let demanded: f64 = main.iter().map(|part| part.seconds).sum();
     let idle: f64 = main.iter().filter(|part| part.seconds == 0.0).map(natural).sum();
     let available = (EXPERIMENT_SECONDS - demanded).max(if is_crowded { CROWD_SECONDS } else { WAITING_SECONDS });
-    let compression = if story.hold.is_some() { (available / idle).min(1.0) } else { 1.0 };
+    let compression = if story.hold.is_some() && idle > available { available / idle } else { 1.0 };
     for part in &mut parts {
         if part.seconds == 0.0 {
             part.seconds = natural(part) * compression;

@@ -80,7 +80,8 @@ impl Timeline {
         &applied[applied.partition_point(|timed| timed.at < start)..]
     }
 
-    /// Describes an action in a few words. The text of the step's button stands for a long first action of its script.
+    /// Describes an action in a few words. The text of the step's button stands for the first action of its script,
+    /// if that one is long or technical.
     pub(crate) fn name_action(&self, timed: &super::TimedAction) -> String {
         const MAX_CHARS: usize = 44;
         let description = timed.act.describe_for(&self.document);
@@ -89,8 +90,17 @@ impl Timeline {
         let button = scripted
             .filter(|_| self.reader_actions().first() == Some(timed))
             .and_then(|experiment| experiment.step().action.as_ref());
+        let is_technical = matches!(
+            timed.act,
+            SimAction::Dial { .. }
+                | SimAction::Set { .. }
+                | SimAction::Add { .. }
+                | SimAction::Slow { .. }
+                | SimAction::HealAll {}
+        );
         let button = button.filter(|_| {
-            description.chars().count() > MAX_CHARS && self.step_of_lesson().is_some_and(|step| !step.is_fix())
+            (is_technical || description.chars().count() > MAX_CHARS)
+                && self.step_of_lesson().is_some_and(|step| !step.is_fix())
         });
         button.map_or(description, |action| tr!("{}", action.label))
     }

@@ -1,5 +1,6 @@
 //! Validates a lesson step's story.
 
+use crate::model::names::Vocabulary;
 use crate::model::state::subjects;
 use crate::scenario::limits::MAX_LIST_LEN;
 use crate::scenario::schema::Reader;
@@ -40,7 +41,8 @@ impl Document {
             reader.report_in(ProblemKind::Conflict, "story.hold", "expected either when or peak");
         }
         for event in &story.events {
-            let condition = Condition::Happened { what: event.clone(), at: None, count: 1 };
+            let condition =
+                Condition::Happened { what: Vocabulary::Event.released(event).into_owned(), at: None, count: 1 };
             self.check_condition("story.events", &condition, is_known_name, reader);
         }
         for message in story.lines.iter().filter_map(|line| line.value().err()) {

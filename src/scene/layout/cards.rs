@@ -14,6 +14,8 @@ const HEIGHT_SHARES: [f32; 7] = [1.25, 1.0, 0.85, 0.72, 0.6, 0.48, 0.36];
 /// The gap between shapes in different rows or columns, as a share of the canvas, and its limits in pixels.
 const LINK_SHARE: f32 = 0.14;
 const LINK_LENGTHS: (f32, f32) = (26.0, 120.0);
+/// What is left of that gap on a canvas that is too small for it.
+const SHORT_LINK_SHARE: f32 = 0.4;
 /// The gap between neighbors that have no link.
 const NEIGHBOR_GAP: f32 = 10.0;
 /// More shapes than this leave no room for cards.
@@ -42,6 +44,10 @@ impl Layout {
         self.cards.half_size.filter(|_| self.cards.groups.templates.contains(&template))
     }
 
+    pub(in crate::scene) fn card_size(&self) -> Option<Point> {
+        self.cards.half_size
+    }
+
     pub(crate) fn has_cards(&self) -> bool {
         self.cards.half_size.is_some()
     }
@@ -61,26 +67,32 @@ impl Layout {
             return;
         }
         let is_possible = !self.cards.groups.templates.is_empty() && (1..=MAX_SHAPES).contains(&self.footprints.len());
+        // Short links are better than no cards.
+        let mut link_shares = [1.0, SHORT_LINK_SHARE].into_iter().filter(|_| is_possible);
+        self.cards.half_size = link_shares.find_map(|link_share| self.largest_cards(view, room, link_share));
+    }
+
+    fn largest_cards(&mut self, view: &View, room: Point, link_share: f32) -> Option<Point> {
         let preferred = self.cards.groups.height;
         let mut best: Option<Point> = None;
-        for width in WIDTHS.into_iter().filter(|_| is_possible) {
+        for width in WIDTHS {
             let heights = HEIGHT_SHARES.into_iter().map(|share| (preferred * share).max(MIN_HEIGHT));
             let fitting = heights.map(|height| Point::new(width * 0.5, height * 0.5)).find(|half| {
                 self.cards.half_size = Some(*half);
-                self.has_room_for_cards(view, room)
+                self.has_room_for_cards(view, room, link_share)
             });
             // A card that loses lines says less than one that is narrow.
             let merit = |half: &Point| half.x * half.y * half.y.min(preferred * 0.5);
             best = best.into_iter().chain(fitting).max_by(|a, b| merit(a).total_cmp(&merit(b)));
         }
-        self.cards.half_size = best;
+        best
     }
 
-    fn has_room_for_cards(&self, view: &View, room: Point) -> bool {
+    fn has_room_for_cards(&self, view: &View, room: Point, link_share: f32) -> bool {
         let (camera, stretch) = fit(view, self);
         let fitted = View { width: view.width, height: view.height, camera, stretch, ..View::default() };
         let glyph = glyph_scale(self, camera.zoom, fitted.scale());
-        let link = |length: f32| (length * LINK_SHARE).clamp(LINK_LENGTHS.0, LINK_LENGTHS.1);
+        let link = |length: f32| (length * LINK_SHARE).clamp(LINK_LENGTHS.0, LINK_LENGTHS.1) * link_share;
         let shapes = self.footprints.iter().map(|footprint| {
             let card = footprint.template.and_then(|template| self.card_half_size(template));
             let round = Point::new(footprint.radius * glyph, footprint.radius * glyph);

@@ -2,7 +2,7 @@
 
 use crate::model::state::Scope;
 use crate::model::{Record, RecordKind, Violation, World};
-use crate::scenario::StoryCaption;
+use crate::scenario::{Condition, StoryCaption};
 use crate::sim::{NodeId, RecordId, Time};
 use crate::trace::{describe_record, kind_name};
 
@@ -18,6 +18,8 @@ const MAX_EXPLANATION_CHARS: usize = 72;
 pub(crate) enum IncidentKind {
     /// An event that the step measures or waits for.
     Measured,
+    /// A later action of a script that only changes a setting.
+    Setting,
     /// An event that sums up a run, such as an election.
     Milestone,
     /// An event that the step's subject has words for.
@@ -59,9 +61,25 @@ fn is_fault(kind: &RecordKind) -> bool {
     )
 }
 
+/// Returns whether a record is an event with which a condition can be met.
+fn is_awaited(condition: &Condition, record: &Record, world: &World) -> bool {
+    match condition {
+        Condition::Happened { what, at, .. } => {
+            kind_name(&record.what) == what && at.as_ref().is_none_or(|name| world.matches_target(record.node, name))
+        }
+        Condition::Then(parts) => parts.last().is_some_and(|last| is_awaited(last, record, world)),
+        Condition::All(parts) | Condition::Any(parts) => parts.iter().any(|part| is_awaited(part, record, world)),
+        _ => false,
+    }
+}
+
 impl Recording {
-    /// Adds a sentence of the step, whose condition the step that begins with this record has met.
-    pub fn note_caption(&mut self, caption: &StoryCaption, record: &Record, world: &World) {
+    /// Adds a sentence of the step, whose condition these records of one step have met.
+    pub fn note_caption(&mut self, caption: &StoryCaption, records: &[Record], world: &World) {
+        let Some(record) = records.iter().find(|record| is_awaited(&caption.when, record, world)).or(records.first())
+        else {
+            return;
+        };
         let is_named = |id: &NodeId| caption.at.as_ref().is_none_or(|name| world.matches_target(*id, name));
         let node =
             [record.node].into_iter().chain(world.nodes().map(|(id, _)| id)).find(is_named).unwrap_or(record.node);
@@ -86,11 +104,16 @@ impl Recording {
             RecordKind::Fact(event) => self.subject.and_then(|subject| (subject.event)(scope, record.node, event)),
             _ => None,
         };
+        let has_failed = |other: &Incident| other.node == record.node && other.is_fault;
         let kind = match &record.what {
             _ if words.is_some() => IncidentKind::Subject,
             RecordKind::Fact(event) if event.is_milestone() => IncidentKind::Milestone,
             RecordKind::Crashed { .. } | RecordKind::Paused => IncidentKind::Fault,
+            RecordKind::Removed { .. } if self.incidents.iter().any(has_failed) => return,
             RecordKind::Booted | RecordKind::Resumed | RecordKind::Removed { .. } => IncidentKind::Recovery,
+            // These are parts of hops and waits.
+            RecordKind::Arrived { .. } | RecordKind::Served { .. } | RecordKind::Timer { .. } => return,
+            _ if record.what.as_send().is_some() => return,
             _ if self.events.iter().any(|event| event == name) => IncidentKind::Measured,
             _ => return,
         };
@@ -128,7 +151,7 @@ impl Recording {
     }
 
     /// Makes the first record of an action an incident. A crash keeps its own sentence.
-    pub fn note_action(&mut self, records: &[Record], description: String) {
+    pub fn note_action(&mut self, records: &[Record], description: String, kind: IncidentKind) {
         let Some(first) = records.first() else { return };
         let faults = self.incidents.iter().rposition(|incident| incident.record < first.id).map_or(0, |last| last + 1);
         let mut own = self
@@ -142,7 +165,7 @@ impl Recording {
             node: first.node,
             peer: first.what.link_to().filter(|_| is_one_link),
             record: first.id,
-            kind: IncidentKind::Action,
+            kind,
             is_fault: is_fault(&first.what),
             name: kind_name(&first.what).into(),
             text,

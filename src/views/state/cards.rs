@@ -98,7 +98,11 @@ pub(crate) fn draw_card(frame: &CardFrame, card: Option<&Card>, layer: &mut Laye
 }
 
 fn chip_font(chip: &Chip, font: Font) -> Font {
-    font.with_color(if chip.fill == Fill::Solid { ColorRole::Paper } else { ColorRole::Text })
+    font.with_color(match (chip.fill, chip.hue) {
+        (Fill::Solid, _) => ColorRole::Paper,
+        (_, Hue::Bad) => ColorRole::WarnText,
+        _ => ColorRole::Text,
+    })
 }
 
 /// Draws a label and the last chips that fit.

@@ -21,7 +21,7 @@ const CROSS_CELL: f32 = 5.0;
 /// A plot of this height has a grid line halfway up.
 const MIN_HEIGHT_WITH_MIDDLE: f32 = 70.0;
 /// The number of a plot's latest faults that are labeled.
-const MAX_BAND_LABELS: usize = 8;
+const MAX_BAND_LABELS: usize = 3;
 
 /// Draws grid lines through `area` and their times below it.
 fn draw_time_axis(painter: &mut PanelPainter, from: Time, until: Time, area: Rect) -> Axis {
@@ -195,7 +195,7 @@ fn draw_marks(painter: &mut PanelPainter, plot: &Plot, marks: &PlotMarks, frame:
         let at = ends.1.offset(0.0, -8.0, 1.0);
         let _ = [(3.0, Anchor::Start), (-3.0, Anchor::End)]
             .into_iter()
-            .any(|(dx, anchor)| painter.text(at.offset(dx, 0.0, 1.0), anchor, font, f32::MAX, "held here"));
+            .any(|(dx, anchor)| painter.text(at.offset(dx, 0.0, 1.0), anchor, font, f32::MAX, "on the canvas"));
     }
     if let Some((at, value)) = marks.peak {
         let point = frame.point((at, value));
@@ -231,7 +231,9 @@ fn shade_faults(painter: &mut PanelPainter, plot: &Plot, bands: &[Band], frame: 
         if band.from >= plot.from {
             painter.layer.line(area.at((0.0, 0.0)), area.at((0.0, 1.0)), Pen::new(ColorRole::Warn, 1.0));
         }
-        let x = (area.x + 3.0).min(frame.right() - font.width(&band.label)).max(frame.x);
+        // A label that has no room after its line ends at it.
+        let width = font.width(&band.label);
+        let x = if area.x + 3.0 + width <= frame.right() { area.x + 3.0 } else { (area.x - 3.0 - width).max(frame.x) };
         let lines = ((frame.height * 0.5 / LABEL_PITCH) as u8).max(1);
         let at = |line: u8| Point::new(x, frame.y + 7.0 + f32::from(line) * LABEL_PITCH);
         let _ = (0..lines).any(|line| painter.text(at(line), Anchor::Start, font, frame.width, &band.label));
