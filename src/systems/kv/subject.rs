@@ -1,16 +1,16 @@
 //! The subjects of a replicated like counter: the total on each replica, and what each client has added and seen.
 
 use crate::common::kv::{self, Op};
-use crate::model::state::{Card, Hue, Scope, Subject, format_duration};
+use crate::model::state::{Card, Hue, Scope, Subject};
 use crate::model::{Event, Message, OpPhase};
 use crate::sim::NodeId;
 use crate::systems::{crdt, raft};
 
-use super::state::{Store, stores};
+use super::state::stores;
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "confirmed-likes", cards, message, event },
-    Subject { id: "like-latency", cards: latency_cards, message, event: latency_event },
+    Subject { id: "like-requests", message, ..Subject::NONE },
 ];
 
 fn likes(count: u64) -> String {
@@ -40,15 +40,6 @@ fn cards(scope: &Scope) -> Vec<Card> {
     cards
 }
 
-fn latency_cards(scope: &Scope) -> Vec<Card> {
-    let clients = stores(scope).into_iter().flat_map(|store| store.clients);
-    let card = |id, latency: Option<_>| match latency {
-        Some(latency) => Card::new(id).headline(format_duration(latency)).note(tr!("last request"), Hue::Plain),
-        None => Card::new(id).headline("–"),
-    };
-    clients.map(|client| card(client.id, client.experience.latency)).collect()
-}
-
 fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
     Some(match message {
         Message::Kv(kv::Message::Ask { op: Op::Add(_), .. }) => tr!("add a like"),
@@ -66,20 +57,15 @@ fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
     })
 }
 
-fn store_of<'a>(scope: &Scope<'a>, client: NodeId) -> Option<(Store<'a>, usize)> {
-    stores(scope).into_iter().find_map(|store| {
-        let index = store.clients.iter().position(|other| other.id == client)?;
-        Some((store, index))
-    })
-}
-
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
     let node = scope.name(id);
     Some(match event {
         Event::Operation { step: OpPhase::Ok, op, .. } => {
-            let (store, index) = store_of(scope, id)?;
-            let confirmed = store.acknowledged();
-            match store.clients[index].experience.last_read.filter(|_| *op == "read") {
+            let (confirmed, last_read) = stores(scope).iter().find_map(|store| {
+                let client = store.clients.iter().find(|client| client.id == id)?;
+                Some((store.acknowledged(), client.experience.last_read))
+            })?;
+            match last_read.filter(|_| *op == "read") {
                 None => tr!("{node} adds a like: {confirmed} confirmed in all"),
                 Some(total) if total < confirmed => tr!("{node} reads {total}, but {confirmed} are confirmed"),
                 Some(total) => tr!("{node} reads {}", likes(total)),
@@ -89,11 +75,4 @@ fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
         Event::Merged { shown, .. } => tr!("{node} now counts {}", likes(shown.counter)),
         _ => return None,
     })
-}
-
-fn latency_event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
-    let Event::Operation { step: OpPhase::Ok, .. } = event else { return None };
-    let (store, index) = store_of(scope, id)?;
-    let latency = format_duration(store.clients[index].experience.latency?);
-    Some(tr!("{} gets its answer after {latency}", scope.name(id)))
 }

@@ -3,7 +3,7 @@
 use crate::common::panels::FAILED_OPERATIONS;
 use crate::model::state::{Observer, Recorded};
 use crate::model::{ComponentKind, Event, OpPhase, OpValue, Record, RecordKind, World};
-use crate::sim::{MemoryUsage, Micros, NodeId, SortedMap, Time};
+use crate::sim::{MemoryUsage, NodeId, SortedMap, Time};
 
 use super::super::client::KvClient;
 
@@ -14,8 +14,6 @@ pub struct Experience {
     pub is_failing: bool,
     pub last_read: Option<u64>,
     pub acknowledged_increments: u64,
-    /// The duration of the last successful operation.
-    pub(crate) latency: Option<Micros>,
 }
 
 /// Has one entry per client.
@@ -34,7 +32,6 @@ impl Observer for Clients {
             OpPhase::Invoke => client.started_at = record.at,
             OpPhase::Ok => {
                 client.is_failing = false;
-                client.latency = Some(record.at.since(client.started_at));
                 match *op {
                     "read" => client.last_read = Some(number),
                     "increment" => client.acknowledged_increments += number,
