@@ -3,7 +3,9 @@
 use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, Scope, Subject};
 use crate::model::{Event, Message, OpPhase};
 use crate::sim::NodeId;
-use crate::systems::raft::store_words::{assignment, client_cards, client_message, client_step, command, silence};
+use crate::systems::raft::store_words::{
+    assignment, client_cards, client_event, client_message, client_step, command, silence,
+};
 
 use super::master::ChainMaster;
 use super::node::ChainNode;
@@ -101,7 +103,7 @@ fn message(scope: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<Str
 }
 
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
-    let (Event::Chain(event), name) = (event, scope.name(id)) else { return None };
+    let (Event::Chain(event), name) = (event, scope.name(id)) else { return client_event(scope, id, event) };
     Some(match event {
         ChainEvent::Formed { view } => tr!("{name} sets the chain to {}", members(scope, view)),
         ChainEvent::Took { value, .. } if matches!(role(&scope.get(id)?), Some(Role::Tail | Role::Alone)) => {

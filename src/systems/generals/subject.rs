@@ -88,9 +88,8 @@ fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
     let (Event::General(event), name) = (event, scope.name(id)) else { return None };
     let command = latest_command(scope)?;
     Some(match *event {
-        GeneralsEvent::Ordered { loyal: false, .. } => tr!("{name}, a traitor, gives the orders"),
+        GeneralsEvent::Ordered { loyal: false, .. } | GeneralsEvent::Obeyed { loyal: false, .. } => return None,
         GeneralsEvent::Ordered { order, .. } => tr!("{name} orders: {}", order_name(order)),
-        GeneralsEvent::Obeyed { loyal: false, .. } => return None,
         GeneralsEvent::Obeyed { order, .. } if command.loyal && order != command.order => {
             tr!("{name} decides to {}, against the order", order_name(order))
         }

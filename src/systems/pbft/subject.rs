@@ -5,7 +5,9 @@ use crate::common::state_machine::Command;
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
 use crate::model::{ComponentKind, Event, Message, OpPhase, RecordKind};
 use crate::sim::NodeId;
-use crate::systems::raft::store_words::{assignment, client_cards, client_message, client_step, command, log_cards};
+use crate::systems::raft::store_words::{
+    assignment, client_cards, client_event, client_message, client_step, command, log_cards,
+};
 
 use super::client::PbftClient;
 use super::protocol::{ByzantineBehavior, Message as Pbft, PbftEvent, digest_of};
@@ -113,7 +115,8 @@ fn reply_event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
         (OpPhase::Ok, key, value, true) if is_forged(scope, key, value) => {
             Some(tr!("{} accepts {}, which is false", scope.name(id), assignment(scope, key, value)))
         }
-        _ => None,
+        (OpPhase::Invoke, .., true) => Some(tr!("{} starts a read", scope.name(id))),
+        _ => client_event(scope, id, event),
     }
 }
 

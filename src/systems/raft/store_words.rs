@@ -74,6 +74,13 @@ pub(in crate::systems) fn client_step(event: &Event) -> Option<(OpPhase, u32, Op
     Some((*step, *key as u32, value, *op == "read"))
 }
 
+/// Returns the sentence for an operation that a client has completed.
+pub(in crate::systems) fn client_event(scope: &Scope, client: NodeId, event: &Event) -> Option<String> {
+    let (OpPhase::Ok, key, value, is_read) = client_step(event)? else { return None };
+    let (name, value) = (scope.name(client), assignment(scope, key, value));
+    Some(if is_read { tr!("{name} reads {value}") } else { tr!("{name} learns that {value} is saved") })
+}
+
 /// Returns a card with the latest operation of each client of this kind.
 pub(in crate::systems) fn client_cards(scope: &Scope, kind: &str) -> Vec<Card> {
     let card = |id: NodeId| {
