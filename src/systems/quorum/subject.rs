@@ -9,7 +9,10 @@ use super::node::QuorumNode;
 use super::protocol::{Message as Quorum, Version, Versioning};
 use super::state::Operations;
 
-pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "stored-versions", cards, message, event }];
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "stored-versions", cards, message, event },
+    Subject { id: "versioned-requests", message, event, ..Subject::NONE },
+];
 
 const MAX_LINES: usize = 4;
 
