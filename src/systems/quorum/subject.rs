@@ -68,7 +68,7 @@ fn card(scope: &Scope, node: &Instance<QuorumNode>) -> Card {
     if let Some(stored) = stored.filter(|_| shows_timestamps(scope)) {
         let line = |label, time, hue| CardLine::Chips(label, vec![Chip::light(tr!("{} s", seconds(time)), hue)]);
         let hue = |time| if time > scope.now().0 { Hue::Caution } else { Hue::Plain };
-        card = card.line(line(tr!("timestamp"), stored.stamp.time, hue(stored.stamp.time)));
+        card = card.line(line(tr!("stamp"), stored.stamp.time, hue(stored.stamp.time)));
         card = card.line(line(tr!("clock"), clock.0, hue(clock.0)));
     }
     card
