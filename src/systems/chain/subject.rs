@@ -109,7 +109,7 @@ fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
         ChainEvent::Took { value, .. } if matches!(role(&scope.get(id)?), Some(Role::Tail | Role::Alone)) => {
             tr!("{name}, the tail, commits {}", command(scope, value))
         }
-        ChainEvent::Took { .. } => return None,
+        ChainEvent::Took { value, .. } => tr!("{name} stores {}", command(scope, value)),
         ChainEvent::Transferred { .. } => tr!("{name} receives a copy of the data"),
     })
 }
