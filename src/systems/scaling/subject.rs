@@ -12,6 +12,8 @@ pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "fleet", cards: fleet, ..Subject::NONE },
 ];
 
+const CORES_PER_ROW: usize = 4;
+
 fn gauge(label: String, count: usize, total: usize, hue: Hue) -> CardLine {
     CardLine::Gauge(Bar::new(Label::new(label), ratio(count as u64, total as u64).min(1.0), hue, count))
 }
@@ -24,7 +26,8 @@ fn machine_card(machine: &Instance<MulticoreMachine>) -> Card {
     let core = |core| Chip::new("", Hue::Series(0), if core < busy { Fill::Solid } else { Fill::Light });
     let note = if state.resizing { tr!("stopped, queue {waiting}") } else { tr!("queue {waiting}") };
     let card = card.note(note, Hue::Plain.bad_if(state.resizing || waiting > cores));
-    card.line(CardLine::Chips(String::new(), (0..cores).map(core).collect()))
+    let row = |first: usize| CardLine::Chips(String::new(), (first..cores).take(CORES_PER_ROW).map(core).collect());
+    Card { lines: (0..cores).step_by(CORES_PER_ROW).map(row).collect(), ..card }
 }
 
 fn fleet(scope: &Scope) -> Vec<Card> {

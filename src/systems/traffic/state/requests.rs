@@ -57,8 +57,8 @@ pub fn outcomes(scope: &Scope) -> Vec<Card> {
 
 fn client_card(scope: &Scope, id: NodeId) -> Card {
     let outcome = |record: &Record| match record.what {
-        RecordKind::Measure { name: "sojourn", .. } => Some(Chip::light("✓", Hue::Good)),
-        RecordKind::Measure { name: "refused" | "abandoned", .. } => Some(Chip::solid("✕", Hue::Bad)),
+        RecordKind::Measure { name: "sojourn", .. } => Some(Chip::light(tr!("ok"), Hue::Good)),
+        RecordKind::Measure { name: "refused" | "abandoned", .. } => Some(Chip::solid("×", Hue::Bad)),
         _ => None,
     };
     let own = scope.records(WINDOW).rev().filter(|record| record.node == id);

@@ -10,8 +10,9 @@ use super::super::cache::Cache;
 use super::super::load_balancer::LoadBalancer;
 use super::requests::count_samples;
 
-/// The cards list keys below this number.
-const LISTED_KEYS: u64 = 18;
+/// The number of keys that a card lists, and of keys that are searched for them.
+const LISTED_KEYS: usize = 5;
+const SEARCHED_KEYS: u64 = 100;
 
 /// Returns the last of a router's servers, if its joining is what last moved keys, within the past minute.
 pub fn newcomer(scope: &Scope, servers: &[NodeId]) -> Option<NodeId> {
@@ -38,7 +39,7 @@ pub fn held_keys(scope: &Scope) -> Vec<Card> {
     scope.all().iter().map(card).collect()
 }
 
-/// Lists the keys of each cache under hash mod N, in the color of their owner before the newest cache joined.
+/// Lists the first keys of each cache under hash mod N, in the color of their owner before the newest cache joined.
 pub fn owned_keys(scope: &Scope) -> Vec<Card> {
     let Some(router) = scope.all::<LoadBalancer>().first().and_then(|router| router.state) else { return Vec::new() };
     let servers: Vec<NodeId> = router.calls.chooser.servers().collect();
@@ -50,7 +51,7 @@ pub fn owned_keys(scope: &Scope) -> Vec<Card> {
             let hue = scope.world.node(previous).map_or(Hue::Plain, owner_hue);
             Chip::new(key, hue, if previous == *id { Fill::Light } else { Fill::Solid })
         };
-        let keys = (0..LISTED_KEYS).filter(|key| owner(*key, servers.len()) == *id);
+        let keys = (0..SEARCHED_KEYS).filter(|key| owner(*key, servers.len()) == *id).take(LISTED_KEYS);
         Card::new(*id).line(CardLine::Chips(tr!("keys"), keys.map(chip).collect()))
     };
     servers.iter().map(card).collect()
