@@ -9,7 +9,10 @@ use super::node::QuorumNode;
 use super::protocol::{Message as Quorum, Version, Versioning};
 use super::state::Operations;
 
-pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "stored-versions", cards, message, event }];
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "stored-versions", cards, message, event },
+    Subject { id: "versioned-requests", message, event, ..Subject::NONE },
+];
 
 const MAX_LINES: usize = 4;
 
@@ -65,7 +68,7 @@ fn card(scope: &Scope, node: &Instance<QuorumNode>) -> Card {
     if let Some(stored) = stored.filter(|_| shows_timestamps(scope)) {
         let line = |label, time, hue| CardLine::Chips(label, vec![Chip::light(tr!("{} s", seconds(time)), hue)]);
         let hue = |time| if time > scope.now().0 { Hue::Caution } else { Hue::Plain };
-        card = card.line(line(tr!("timestamp"), stored.stamp.time, hue(stored.stamp.time)));
+        card = card.line(line(tr!("stamp"), stored.stamp.time, hue(stored.stamp.time)));
         card = card.line(line(tr!("clock"), clock.0, hue(clock.0)));
     }
     card
