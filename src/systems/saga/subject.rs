@@ -1,7 +1,5 @@
 //! The subject of sagas: a trip's room, payment and ticket, and the orchestrator's log of it.
 
-use std::cmp::Ordering;
-
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Scope, Subject};
 use crate::model::{Event, Message};
 use crate::sim::NodeId;
@@ -70,8 +68,9 @@ fn service_card(scope: &Scope, service: &Instance<SagaService>) -> Card {
     let (words, mut card) = (words(scope, service.id), Card::new(service.id).headline(dollars(service.disk.balance)));
     let mut expected = 0;
     for (saga, outcome) in service.disk.came.iter() {
+        let detail = if service.disk.came.len() > 1 { trip(saga.number) } else { String::new() };
         let mut add =
-            |text: &str, hue| card.lines.push(CardLine::Item(Chip::light(tr!("{text}"), hue), trip(saga.number)));
+            |text: &str, hue| card.lines.push(CardLine::Item(Chip::light(tr!("{text}"), hue), detail.clone()));
         match outcome {
             StepOutcome::Declined => add(words.declined, Hue::Bad),
             StepOutcome::Done => {
@@ -99,14 +98,13 @@ fn orchestrator_card(scope: &Scope, orchestrator: &Instance<SagaCoordinator>, se
     let open = orchestrator.state.map_or(&orchestrator.disk.open, |state| state.coordinator.open());
     let mut card = Card::new(orchestrator.id);
     if let Some((number, progress)) = open.iter().next().filter(|_| open.len() == 1) {
-        let chip = |step: u32| match step.cmp(&current(progress)) {
-            Ordering::Less => Chip::solid(item(progress, step), Hue::Good),
-            Ordering::Equal => Chip::dashed(item(progress, step), Hue::Caution),
-            Ordering::Greater => Chip::dashed(item(progress, step), Hue::Plain),
+        let chip = |step: u32| match step < current(progress) {
+            true => Chip::solid(item(progress, step), Hue::Good),
+            false => Chip::dashed(item(progress, step), Hue::Caution),
         };
         let step = item(progress, current(progress));
         let note = if progress.undoing { tr!("undoing {step}") } else { tr!("awaits {}", step) };
-        let steps = CardLine::Chips(String::new(), (0..progress.steps).map(chip).collect());
+        let steps = CardLine::Chips(String::new(), (0..=current(progress)).map(chip).collect());
         return card.headline(trip(*number)).note(note, Hue::Caution).line(steps);
     }
     let ended = scope.events().rev().find_map(|(.., event)| match *event {
