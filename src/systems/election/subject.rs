@@ -42,9 +42,9 @@ fn hop_cards(scope: &Scope) -> Vec<Card> {
             }
             _ => None,
         });
-        let note = hops.map(|hops| tr_count!(hops, "sent {} hop", "sent {} hops")).unwrap_or_default();
+        let headline = hops.map(|hops| tr_count!(hops, "{} hop", "{} hops")).unwrap_or_default();
         let hue = if state.is_coordinator() { Hue::Good } else { Hue::Plain };
-        Some(Card::new(node.id).headline(tr!("ID {}", state.election_id(node.config.shuffle))).note(note, hue))
+        Some(Card::new(node.id).headline(headline).note(tr!("ID {}", state.election_id(node.config.shuffle)), hue))
     };
     scope.all().iter().map(|node| card(node).unwrap_or_else(|| Card::new(node.id))).collect()
 }

@@ -20,7 +20,7 @@ pub(super) const SUBJECTS: &[Subject] = &[
         id: "pbft-phases",
         cards: |scope| with_roles(scope, named_panels(scope, command)[0].cards()),
         message,
-        event: |_, _, _| None,
+        event: reply_event,
     },
     Subject {
         id: "pbft-order",
