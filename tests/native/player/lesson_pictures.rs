@@ -66,7 +66,7 @@ fn only_a_higher_delay_is_slow_and_few_links_say_so() {
 
 #[test]
 fn titles_name_the_groups_that_are_shown() {
-    assert_shows(&texts(&canvas(&mut finish_step("deployment", 4))), &["NEW VERSION"], &["OLD VERSION"]);
+    assert_shows(&texts(&canvas(&mut finish_step("deployment", 5))), &["NEW VERSION"], &["OLD VERSION"]);
     let mut player = open_step("shared-state", 2);
     assert_shows(&texts(&canvas(&mut player)), &["NAIVE", "RAFT"], &["NAIVE/", "RAFT/"]);
     assert_eq!(line_names(&scenario_charts(&player)[0]), ["Naive", "Raft"]);
