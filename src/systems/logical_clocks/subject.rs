@@ -128,7 +128,7 @@ fn lamport_cards(scope: &Scope) -> Vec<Card> {
             Event::Branch(BankEvent::Got { from, number, stamp, .. }) if node == branch.id => {
                 let (sent, received) = (send(scope, [*from, node], *number)?.2.lamport, stamp.lamport);
                 let chip = Chip::light(tr!("sent at {sent}"), Hue::Good.bad_if(received <= sent));
-                Some(CardLine::Item(chip, tr!("got {received}")))
+                Some(CardLine::Item(chip, tr!("got at {received}")))
             }
             _ => None,
         });
