@@ -27,7 +27,7 @@ help:
 	@echo 'Test (`cargo test` alone needs only stable Rust)'
 	@echo '  make test        run the checks and the native, wasm and browser tests'
 	@echo '  make test-long   run the long sweeps'
-	@echo '  make check       run rustfmt, Clippy, ESLint and tsc (check-js), and compare the public items with their list (check-api)'
+	@echo '  make check       run rustfmt, Clippy, ESLint and tsc (check-js), and compare the public items with the released ones (check-api)'
 	@echo '  make accept-api  add the new public items to tests/public-api.txt'
 	@echo '  make firefox     check that links replay identically in Firefox'
 	@echo '  make fuzz        fuzz links and scenario documents (FUZZ=10000000)'

@@ -39,7 +39,7 @@ pub struct Args {
     /// Frames per second [default: 20, and 48 for SVG]
     #[arg(long, value_parser = clap::value_parser!(u32).range(i64::from(*FRAME_RATES.start())..=i64::from(*FRAME_RATES.end())))]
     fps: Option<u32>,
-    /// Simulated seconds per second of playback [default: the link's or the scenario's speed]
+    /// Simulated seconds per second of playback [default: the link's speed, or else one that follows the messages]
     #[arg(long)]
     speed: Option<f64>,
     /// Width in pixels. The height is 5/8 of the width, and at least 540 for a comparison

@@ -198,9 +198,14 @@ impl<'a> Scene<'a> {
         radius(sprite.glyph) * self.scale
     }
 
+    fn is_card_at(&self, at: Point) -> bool {
+        let near = BoundingBox::around(at, CARD_CLEARANCE * 2.0);
+        self.sprites.iter().flatten().any(|sprite| sprite.card.is_some() && self.body(sprite).overlaps(&near))
+    }
+
     /// Widens the bend of a link along a unit vector until it passes a card, on the side where the canvas has room.
     fn clear_of_cards(&self, bend: f32, middle: Point, (nx, ny): (f32, f32)) -> f32 {
-        let Some(half) = self.layout.card_size() else { return bend };
+        let Some(half) = self.layout.card_size().filter(|_| self.is_card_at(middle)) else { return bend };
         let needed = (nx.abs() * half.x + ny.abs() * half.y) * 1.1 + CARD_CLEARANCE;
         let wide = bend.abs().max(needed).copysign(bend);
         let has_room = |bend: &f32| self.is_visible(middle.offset(nx, ny, *bend), -4.0);

@@ -4,7 +4,7 @@ use crate::sim::{CompactSort, NodeId};
 
 use super::context::Scene;
 use super::display_list::DisplayList;
-use super::geometry::{BoundingBox, Path, Point};
+use super::geometry::{BoundingBox, Path, Point, clamp};
 use super::layer::{Dash, Item, Layer, Pen, Text};
 use super::narration::Pin;
 use super::placer::TextPlacer;
@@ -64,6 +64,10 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
 /// Draws the outline of a node that is gone, where it was.
 fn draw_removed(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: NodeId) {
     let Some(sprite) = scene.sprite(id) else { return };
+    // Another node may have taken its place.
+    if scene.shapes().any(|(_, _, other)| scene.body(other).overlaps(&scene.body(sprite))) {
+        return;
+    }
     let radius = scene.radius(sprite);
     layer.circle(sprite.at, radius, None, Some(Pen::new(ColorRole::Muted, 1.25).dash(Dash::Dashed)));
     layer.cross(sprite.at, radius * 0.35, Pen::new(ColorRole::Muted, 1.5));
@@ -106,6 +110,7 @@ fn draw_pin(scene: &Scene, list: &mut DisplayList, pin: &Pin, taken: &[Point]) -
             (0..8u8).map(|step| first.offset(-2.1, 0.0, PIN_RADIUS * f32::from(step))).find(is_free)?
         }
     };
+    let at = Point::new(clamp(at.x, PIN_RADIUS, scene.view.width - PIN_RADIUS), at.y.max(PIN_RADIUS));
     draw_number(&mut list.over, at, PIN_RADIUS, pin.number, pin.is_fault);
     Some(at)
 }

@@ -110,13 +110,13 @@ fn draw_path(scene: &Scene, layer: &mut Layer, [bar_y, legend_y]: [f32; 2], size
         layer.rect(at, ((share * width - 1.0).max(1.0), size), 0.0, Some(*color), None);
         at.x += share * width;
     }
-    let letters: f32 = footer.totals.iter().map(|(total, _)| text_width(total, TYPICAL_WIDTH)).sum();
+    let letters: f32 = footer.totals.iter().map(|(total, _)| text_width(total, 1.0)).sum();
     let swatches = footer.totals.len() as f32 * (SWATCH + 12.0);
     let size = size.min((canvas_width - 2.0 * MARGIN - swatches) / letters);
     let mut x = (canvas_width - letters * size - swatches) * 0.5 + 4.0;
     for (total, color) in &footer.totals {
         layer.rect(Point::new(x, legend_y - SWATCH * 0.5), (SWATCH, SWATCH), 2.0, Some(*color), None);
         layer.texts.push(text(Point::new(x + SWATCH + 3.0, legend_y), total, size, ColorRole::Text));
-        x += SWATCH + 12.0 + text_width(total, size * TYPICAL_WIDTH);
+        x += SWATCH + 12.0 + text_width(total, size);
     }
 }

@@ -53,7 +53,9 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     if let Some(partition) = Partition::detect(scene.world) {
         list.boundary = boundary::segments(scene, &partition, &links);
     }
-    let areas = areas::measure(scene);
+    let mut areas = areas::measure(scene);
+    // A card would cover the zone that has only its node.
+    areas.retain(|area| !area.is_minor || !scene.layout.has_cards());
     // A layer paints its texts last, so they can be placed first, and the lines can leave room for them.
     place_texts(scene, list, &links, &areas);
     if links.len() <= MAX_AVOIDED_LINKS {

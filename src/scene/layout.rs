@@ -252,7 +252,7 @@ impl Layout {
         self.anchors.get(&id).copied().unwrap_or(id)
     }
     /// Returns the title of each visible group with several members, by template.
-    pub(super) fn group_titles(&self) -> &SortedMap<u32, String> {
+    pub(crate) fn group_titles(&self) -> &SortedMap<u32, String> {
         &self.group_titles
     }
     /// Returns the midpoint of each bent link, and how far the link bends away from it.

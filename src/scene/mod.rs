@@ -108,7 +108,7 @@ pub(crate) fn build_narrated(
 }
 
 /// Returns whether a box in pixels is on the canvas, and covers no node and no link.
-#[cfg(any(target_arch = "wasm32", test))]
+#[cfg(target_arch = "wasm32")]
 pub(crate) fn is_clear(world: &World, view: &View, layout: &Layout, min: Point, max: Point) -> bool {
     let (mut sprites, narration) = (Vec::new(), Narration::default());
     context::place_sprites(world, view, layout, &mut sprites);

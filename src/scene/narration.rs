@@ -1,6 +1,6 @@
 //! What playback adds to a frame: the followed messages, the flows that stand for fast ones, and the evidence.
 
-use crate::model::{Family, Message};
+use crate::model::Message;
 use crate::sim::{InFlightMessage, NodeId, RecordId, Time};
 
 use super::text::text_width;
@@ -59,7 +59,7 @@ pub(crate) struct Followed<'a> {
 pub(crate) struct Stream {
     pub from: NodeId,
     pub to: NodeId,
-    pub family: Family,
+    pub color: ColorRole,
     pub is_reply: bool,
     /// About the number of messages per second of playback. It rises and falls smoothly.
     pub rate: f32,

@@ -104,10 +104,10 @@ pub(super) fn add(
         let is_counted = |name: &str| {
             step.is_none_or(|step| step.values.values().any(|value| value.violations.iter().any(|other| other == name)))
         };
-        let is_described = |own: &Incident| {
-            sentences
-                .iter()
-                .any(|other| other.at == own.at && (other.node == own.node || own.kind == IncidentKind::Violation))
+        // A periodic check reports a violation after its moment, so a sentence about a fault replaces them all.
+        let is_described = |own: &Incident| match own.kind {
+            IncidentKind::Violation => sentences.iter().any(|other| other.at == own.at || other.is_fault),
+            _ => sentences.iter().any(|other| (other.at, other.node) == (own.at, own.node)),
         };
         let rank = match incident.kind {
             _ if request.is_some() && !is_followed && incident.kind != IncidentKind::Action => continue,
@@ -122,6 +122,7 @@ pub(super) fn add(
             IncidentKind::Violation => continue,
             _ if declared.iter().any(|name| Vocabulary::Event.released(name) == *incident.name) => Rank::Declared,
             _ if !is_followed && !is_rare() => continue,
+            IncidentKind::Measured if !sentences.is_empty() => continue,
             IncidentKind::Subject if is_followed => Rank::Subject,
             IncidentKind::Recovery => Rank::FirstHop,
             IncidentKind::Fault | IncidentKind::Milestone => Rank::Subject,
@@ -178,7 +179,10 @@ impl Writer<'_> {
     fn name(&self, id: NodeId) -> String {
         let group = self.world.group_index(id).filter(|group| self.brief.stacked.contains(group));
         match group.filter(|group| self.world.members(*group as usize).len() > 1) {
-            Some(group) => self.world.group_name(group).replace('-', " "),
+            Some(group) => match self.brief.titles.get(&group) {
+                Some(title) => tr!("{}", title),
+                None => self.world.group_name(group).replace('-', " "),
+            },
             None => self.world.name(id).to_owned(),
         }
     }
@@ -222,23 +226,28 @@ impl Writer<'_> {
             self.push(hop.ended.unwrap_or(hop.sent), text, Place::Node(hop.to), true, Rank::Wait, "queued");
         }
         // A broadcast is one event, and so are the replies to it.
+        let overlaps = |other: &Hop| {
+            other.message.name() == name
+                && other.lost.is_some() == hop.lost.is_some()
+                && Some(other.sent) < hop.ended
+                && Some(hop.sent) < other.ended
+        };
+        let is_broadcast = all.iter().any(|other| overlaps(other) && other.from == hop.from && other.to != hop.to);
         let crosses_with = |other: &&Hop| {
-            other.record == hop.record
-                || other.message.name() == name
-                    && (other.from == hop.from || other.to == hop.to)
-                    && other.lost.is_some() == hop.lost.is_some()
-                    && Some(other.sent) < hop.ended
-                    && Some(hop.sent) < other.ended
+            let shares_end = if is_broadcast { other.from == hop.from } else { other.to == hop.to };
+            other.record == hop.record || shares_end && overlaps(other)
         };
         let together: Vec<&Hop> = all.iter().filter(crosses_with).collect();
         if together.first().is_some_and(|first| first.record != hop.record) || hop.lost.is_some() && !is_detailed {
             return;
         }
         let is_repeat = |other: &Hop| {
-            other.from == hop.from && other.message == hop.message && other.ended.is_some_and(|end| end <= hop.sent)
+            (other.thread, other.from, &other.label, other.message.name()) == (hop.thread, hop.from, label, name)
+                && (other.to == hop.to || other.message == hop.message)
+                && other.ended.is_some_and(|end| end <= hop.sent)
         };
         if together.len() == 1 && hop.message.form() == MessageRole::Request && all.iter().any(is_repeat) {
-            let text = tr!("{from} sends {} again", quoted(label));
+            let text = tr!("{from} → {to}: {} again", quoted(label));
             self.push(hop.sent, text, place, false, Rank::Wait, "repeated").places[0].1.clone_from(label);
             return;
         }

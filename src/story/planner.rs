@@ -4,7 +4,7 @@ use crate::model::names::Vocabulary;
 use crate::model::state::{Scope, Subject, message_label};
 use crate::model::{Record, RecordKind, World};
 use crate::scenario::{ConditionWatcher, Experiment, LessonStep, SimAction, StoryCaption};
-use crate::sim::{Micros, NodeId, RecordId, Time};
+use crate::sim::{Micros, NodeId, RecordId, SortedMap, Time};
 use crate::timeline::{BranchId, ScriptRunner, Timeline};
 
 use super::recording::{Incident, IncidentKind, Recording};
@@ -56,6 +56,8 @@ pub(crate) struct Brief {
     /// The templates of the groups that are not drawn, and of those that are drawn as one shape.
     pub hidden: Vec<u32>,
     pub stacked: Vec<u32>,
+    /// The labels of the groups, by template.
+    pub titles: SortedMap<u32, String>,
     pub subject: Option<&'static Subject>,
 }
 

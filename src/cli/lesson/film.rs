@@ -10,8 +10,11 @@ pub const FRAME_RATE: u32 = 60;
 pub const MAX_SECONDS: u32 = 300;
 /// A label that moves farther in one frame has jumped, in pixels.
 const MAX_MOVE: f32 = 24.0;
-/// The share of the screen that the app gives to a step's panels: beside the canvas, in the middle, and on a phone.
-const PANEL_SHARES: (f32, f32, f32) = (0.38, 0.565, 0.44);
+/// The share of the screen that the app gives to a step's panels, on a wide screen and on a phone: beside the canvas,
+/// beside cards, and in the middle.
+const PANEL_SHARES: (f32, f32) = (0.38, 0.44);
+const BESIDE_CARDS_SHARES: (f32, f32) = (0.315, 0.32);
+const CENTER_SHARES: (f32, f32) = (0.565, 0.545);
 /// The app leaves this much room above the nodes for the step's button, on a canvas at least this high.
 const TOP_MARGIN: (f32, f32) = (24.0, 400.0);
 const PHONE_WIDTH: f32 = 480.0;
@@ -51,12 +54,14 @@ impl Film {
     /// `size` is that of the canvas and the panels together.
     pub fn new(mut player: Player, size: (f32, f32)) -> Film {
         let has_view = player.screen().is_some_and(|screen| screen.view.is_some());
-        let is_centered =
-            player.guided_step().is_some_and(|step| step.story.as_ref().is_some_and(|story| story.center.is_some()));
-        let beside_panels = match (size.0 < PHONE_WIDTH, is_centered) {
-            (true, _) => (size.0, size.1 * (1.0 - PANEL_SHARES.2)),
-            (false, true) => (size.0 * (1.0 - PANEL_SHARES.1), size.1),
-            (false, false) => (size.0 * (1.0 - PANEL_SHARES.0), size.1),
+        let shares = match player.guided_step().and_then(|step| step.story.as_ref()) {
+            Some(story) if story.center.is_some() => CENTER_SHARES,
+            Some(story) if story.cards.is_some() => BESIDE_CARDS_SHARES,
+            _ => PANEL_SHARES,
+        };
+        let beside_panels = match size.0 < PHONE_WIDTH {
+            true => (size.0, size.1 * (1.0 - shares.1)),
+            false => (size.0 * (1.0 - shares.0), size.1),
         };
         // A panel leaves the side once there is room for its cards.
         let mut canvas_size = size;

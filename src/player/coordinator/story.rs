@@ -24,7 +24,8 @@ const PICK_DISTANCE: f32 = 24.0;
 impl Player {
     fn brief(&self, goal: Goal) -> Brief {
         let (hidden, stacked) = self.viewport.undrawn_groups();
-        Brief { goal, speed: self.speed(), hidden, stacked, subject: self.viewport.subject() }
+        let titles = self.viewport.group_titles().clone();
+        Brief { goal, speed: self.speed(), hidden, stacked, titles, subject: self.viewport.subject() }
     }
 
     /// Plans a story at once, for an export.
@@ -43,7 +44,7 @@ impl Player {
     }
 
     /// Lets the speed of an embed follow the story, unless its link sets one.
-    #[cfg(any(target_arch = "wasm32", test))]
+    #[cfg(target_arch = "wasm32")]
     pub(crate) fn prefer_auto_speed(&mut self) {
         if !self.playback.is_chosen() {
             self.playback.set_automatic();
@@ -237,7 +238,8 @@ impl Player {
         let constant = Pace::constant(self.speed());
         let review = self.narrator.review.as_ref();
         let timeline = review.map_or(&self.timeline, |review| &review.timeline);
-        let mut shot = Shot::plain(&constant, timeline, is_paused);
+        let mut shot =
+            Shot { is_awaiting_story: self.missing_story().is_some(), ..Shot::plain(&constant, timeline, is_paused) };
         if let Some(story) = &story {
             let clock = self.narrator.seconds(story, timeline.now());
             shot = Shot {
@@ -246,7 +248,7 @@ impl Player {
                 story: Some(story),
                 proof: proof.as_ref(),
                 is_replay: review.is_some(),
-                is_paused,
+                ..shot
             };
         }
         if review.is_some() {
@@ -304,6 +306,7 @@ impl Player {
         self.notices.clear_transient();
         self.notices.dismiss_by_button(|action| matches!(action, Action::Story(_)));
         self.narrator.wanted_request = Some(Goal::Request(pick));
+        self.narrator.plays_request = true;
     }
 
     fn begin_request(&mut self, story: Option<Rc<Story>>) {
@@ -313,7 +316,9 @@ impl Player {
         }
         self.narrator.request = story;
         self.viewport.selection().clear();
+        let is_playing = std::mem::take(&mut self.narrator.plays_request) || self.playing();
         self.watch_again();
+        self.playback.set_playing(is_playing);
     }
 
     fn watch_again(&mut self) {
@@ -356,20 +361,18 @@ impl Player {
 
     /// Makes a link follow the same request from its start.
     pub(super) fn share_request(&self, (mut moment, mut display): (Moment, ViewState)) -> (Moment, ViewState) {
-        let Some((story, first)) = self.narrator.request.as_ref().and_then(|story| Some((story, story.hops.first()?)))
-        else {
+        let Some(first) = self.narrator.request.as_ref().and_then(|story| story.hops.first()) else {
             return (moment, display);
         };
         moment.cursor = Cursor { at: first.sent, steps: None };
-        let later = story.actions.iter().skip(moment.acts.len()).take_while(|action| action.at <= story.to);
-        moment.acts.extend(later.cloned().collect::<Vec<_>>());
+        moment.acts = self.timeline.actions().to_vec();
         display.views.push(FOLLOW_VIEW.to_owned());
         (
             moment,
             ViewState {
                 selection: Some(SelectedItem::Message(first.record.0)),
                 digest: None,
-                playing: false,
+                playing: true,
                 ..display
             },
         )
@@ -387,7 +390,8 @@ impl Player {
     /// Returns the story that paces an exported interval, unless the user has chosen a speed.
     pub(super) fn story_for_export(&self, from: Time, to: Time) -> Option<Rc<Story>> {
         let covers = |story: &&Rc<Story>| story.from < to && from < story.to;
-        if let Some(story) = self.narrator.request.as_ref().filter(covers) {
+        let request = self.narrator.request.clone().or_else(|| self.plan_now(self.narrator.wanted_request?));
+        if let Some(story) = request.as_ref().filter(covers) {
             return Some(story.clone());
         }
         (self.can_tell_story() && !self.playback.is_chosen()).then_some(())?;

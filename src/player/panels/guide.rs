@@ -114,7 +114,7 @@ fn anchor(player: &Player, step: &LessonStep) -> Option<NodeId> {
 }
 
 /// Returns whether the step's button goes below its node, or `None` if it would cover something on both sides.
-#[cfg(any(target_arch = "wasm32", test))]
+#[cfg(target_arch = "wasm32")]
 pub(crate) fn is_button_below(player: &Player, anchor: NodeId) -> Option<bool> {
     /// The gaps from the node to a button above it and to one below its name, and the button's height, in pixels.
     const GAPS: (f32, f32) = (20.0, 36.0);

@@ -31,13 +31,15 @@ pub fn share_options(player: &Player) -> Vec<ShareOption> {
     let to = format_time(at);
     let mut options = Vec::new();
     let mut add_option = |name, summary, from| {
-        let display = ViewState { from, playing: false, ..display.clone() };
+        let display = ViewState { from, playing: player.is_following(), ..display.clone() };
         options.push(ShareOption { name, told: summary, moment: moment.clone(), shown: display });
     };
-    if (&moment, &display) != (&scenario_only, &ViewState::default()) {
+    if player.is_following() {
+        add_option("This request", tr!("Follows it hop by hop, from {to} s."), None);
+    } else if (&moment, &display) != (&scenario_only, &ViewState::default()) {
         add_option("This moment", tr!("Opens paused at {to} s."), None);
     }
-    if at > Time::ZERO {
+    if at > Time::ZERO && !player.is_following() {
         let lead_in_start = Time(at.0 - (at.0 / 2).min((LEAD_IN_SECONDS * player.speed() * 1e6) as u64).max(1));
         add_option(
             "Shortly before",

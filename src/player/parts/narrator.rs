@@ -23,6 +23,8 @@ pub struct Narrator {
     pub request: Option<Rc<Story>>,
     /// The goal of a request that is yet to be planned.
     pub wanted_request: Option<Goal>,
+    /// Whether it starts to play once it is planned. That of a link plays only if the link does.
+    pub plays_request: bool,
     pub review: Option<Review>,
     /// Whether playback hurries to the result.
     pub is_skipping: bool,

@@ -1,13 +1,13 @@
 //! Turns a moment of a story into what the canvas adds to its frame.
 
-use crate::model::state::format_duration;
+use crate::model::state::{Hue, format_duration, message_hue};
 use crate::model::{MessageRole, World};
 use crate::scene::{
     ColorRole, FAMILIES, Followed, Footer, Layout, MIN_DOT_SECONDS, Narration, Pin, Stream, is_reply, progress,
     reading_seconds,
 };
 use crate::sim::{CompactSort, Micros, NodeId, SortedMap, Time};
-use crate::story::{Caption, Pace, Place, Spent, Story};
+use crate::story::{Caption, Hop, Pace, Place, Spent, Story};
 use crate::timeline::Timeline;
 
 use super::result::Proof;
@@ -35,12 +35,22 @@ pub struct Shot<'a> {
     pub proof: Option<&'a Proof>,
     pub is_replay: bool,
     pub is_paused: bool,
+    /// Whether a story is about to take over. A label that appeared now would be gone at once.
+    pub is_awaiting_story: bool,
 }
 
 impl<'a> Shot<'a> {
     /// Returns the cursor of a run that plays at a constant pace.
     pub fn plain(pace: &'a Pace, timeline: &Timeline, is_paused: bool) -> Shot<'a> {
-        Shot { pace, clock: pace.seconds_at(timeline.now()), story: None, proof: None, is_replay: false, is_paused }
+        Shot {
+            pace,
+            clock: pace.seconds_at(timeline.now()),
+            story: None,
+            proof: None,
+            is_replay: false,
+            is_paused,
+            is_awaiting_story: false,
+        }
     }
 
     /// Returns how many seconds ago playback passed a time.
@@ -52,7 +62,8 @@ impl<'a> Shot<'a> {
 /// Returns everything but the flows and the functions, which depend on the layout.
 pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narration<'a> {
     let footer = Footer { height: footer_height, ..Footer::default() };
-    let mut narration = Narration { clock: shot.clock, footer, ..Narration::default() };
+    let mut narration =
+        Narration { clock: shot.clock, is_told: shot.is_awaiting_story, footer, ..Narration::default() };
     let Some(story) = shot.story else { return narration };
     let now = world.now();
     if let Some(proof) = shot.proof {
@@ -64,7 +75,9 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
         narration.footer.captions.extend(last.map(|caption| (caption.number, &*caption.text, caption.is_fault)));
         return narration;
     }
-    let present = story.hops.iter().filter(|hop| hop.sent <= now && now < hop.handled);
+    // At the very time of its send, a message may be yet to leave.
+    let has_left = |hop: &Hop| world.flight(hop.record).is_some() || hop.ended.is_some_and(|end| end <= now);
+    let present = story.hops.iter().filter(|hop| hop.sent <= now && now < hop.handled && has_left(hop));
     narration.followed.extend(present.map(|hop| Followed {
         record: hop.record,
         from: hop.from,
@@ -136,27 +149,30 @@ fn add_path(footer: &mut Footer, start: Time, parts: &[(Spent, Time)], now: Time
 
 /// Measures the recent messages that are too fast for a dot, for each pair of shapes.
 pub fn streams(timeline: &Timeline, shot: &Shot, layout: &Layout) -> Vec<Stream> {
-    /// The weight of each family, and that of the replies.
-    type Weights = ([f32; FAMILIES.len()], f32);
+    /// The weight of each family, that of the replies, and the color that the system gives to the latest message.
+    type Weights = ([f32; FAMILIES.len()], f32, Option<Hue>);
+    let world = &timeline.run().world;
     let mut links: SortedMap<(NodeId, NodeId), Weights> = SortedMap::new();
     for record in timeline.log().since(shot.pace.time_at(shot.clock - STREAM_SECONDS)) {
         let Some((to, message, due)) = record.what.as_send() else { continue };
         let age = shot.age(record.at);
-        if age - shot.age(due) >= MIN_DOT_SECONDS {
+        if age - shot.age(due) >= MIN_DOT_SECONDS || world.node(to).zip(world.node(record.node)).is_none() {
             continue;
         }
         let fading = (STREAM_SECONDS - age) / (STREAM_SECONDS - STREAM_RISE_SECONDS);
         let importance = if message.form() == MessageRole::Beat { HEARTBEAT_WEIGHT } else { 1.0 };
         let weight = importance * fading.min(age / STREAM_RISE_SECONDS).max(0.0) as f32;
-        let (families, replies) = links.or_default((layout.anchor(record.node), layout.anchor(to)));
+        let (families, replies, hue) = links.or_default((layout.anchor(record.node), layout.anchor(to)));
+        *hue = message_hue(world, [record.node, to], message);
         families[message.family() as usize] += weight;
         *replies += if is_reply(message) { weight } else { 0.0 };
     }
-    let stream = |(&(from, to), (families, replies)): (&(NodeId, NodeId), &Weights)| {
+    let stream = |(&(from, to), (families, replies, hue)): (&(NodeId, NodeId), &Weights)| {
         let total: f32 = families.iter().sum();
         let dominant = (0..FAMILIES.len()).max_by(|a, b| families[*a].total_cmp(&families[*b])).unwrap_or(0);
         let rate = total / (STREAM_SECONDS as f32 * 0.5);
-        Stream { from, to, family: FAMILIES[dominant], is_reply: *replies > total * 0.75, rate }
+        let color = hue.map_or(ColorRole::Family(FAMILIES[dominant]), ColorRole::from_hue);
+        Stream { from, to, color, is_reply: *replies > total * 0.75, rate }
     };
     let mut streams: Vec<Stream> = links.iter().map(stream).collect();
     if streams.len() > MAX_STREAMS {

@@ -137,7 +137,8 @@ pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, panel: &Panel, 
     let (min, max) = extent.fold((0.0, 0.0), |(min, max): (f64, f64), v| (min.min(v), max.max(v)));
     let (low, high) = (if min < 0.0 { -round_up(-min) } else { 0.0 }, round_up(max));
     let y = |value: f64| frame.bottom() - ((value - low) / (high - low)) as f32 * frame.height;
-    let middle = (frame.height >= MIN_HEIGHT_WITH_MIDDLE && low == 0.0).then_some(high / 2.0);
+    let is_odd_count = plot.unit.is_empty() && high % 2.0 != 0.0 && high > 1.0;
+    let middle = (frame.height >= MIN_HEIGHT_WITH_MIDDLE && low == 0.0 && !is_odd_count).then_some(high / 2.0);
     for value in [0.0, high, low].into_iter().chain(middle).take(if values().next().is_some() { 4 } else { 1 }) {
         let pen = Pen::new(if value == 0.0 { ColorRole::Line } else { ColorRole::Faint }, 1.0);
         painter.layer.line(Point::new(frame.x, y(value)), Point::new(frame.right(), y(value)), pen);

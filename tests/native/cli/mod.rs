@@ -5,6 +5,7 @@ mod commands;
 mod compare;
 mod cost;
 mod film;
+mod filmstrip;
 mod hunt;
 mod inputs;
 mod install;

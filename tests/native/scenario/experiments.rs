@@ -84,7 +84,7 @@ fn another_action_gets_its_own_measurement_and_no_explanation() {
     let mut player = enter(0);
     player.dispatch(Action::Act(SimAction::Add { what: "servers".to_owned(), name: None }));
     let result = play_step(&mut player, FRAME);
-    assert_eq!((result.is_expected, result.answer, &*result.paragraphs[0]), (false, Some(0), "{=failed} failed."));
+    assert_eq!((result.is_expected, result.answer, &*result.paragraphs[0]), (false, None, "{=failed} failed."));
     assert!(result.remark.is_some_and(|remark| remark.starts_with("You tried something else")));
     assert!(player.finished_steps().is_empty());
 }

@@ -5,7 +5,7 @@ use crate::model::state::{self, Card, Subject, message_label};
 use crate::player::queries::narration::{Shot, narrate, streams};
 use crate::player::queries::state_view;
 use crate::scene::{self, CardGroups, DisplayList, Narration, footer_height};
-use crate::sim::{InFlightMessage, Time};
+use crate::sim::{InFlightMessage, SortedMap, Time};
 use crate::timeline::Timeline;
 use crate::views;
 
@@ -89,6 +89,10 @@ impl Viewport {
         (hidden.collect(), self.layout.focus().stacked.clone())
     }
 
+    pub fn group_titles(&self) -> &SortedMap<u32, String> {
+        self.layout.group_titles()
+    }
+
     pub(super) fn footer_height(&self) -> f32 {
         let height = footer_height((self.view.width, self.view.height), self.staging.has_path);
         if self.staging.has_captions { height } else { 0.0 }
@@ -117,7 +121,7 @@ impl Viewport {
     }
 
     /// Returns whether a box in pixels is on the canvas, and covers no node and no link.
-    #[cfg(any(target_arch = "wasm32", test))]
+    #[cfg(target_arch = "wasm32")]
     pub fn is_clear(&self, min: scene::Point, max: scene::Point, timeline: &Timeline) -> bool {
         scene::is_clear(&timeline.run().world, &self.view, &self.layout, min, max)
     }

@@ -1,0 +1,106 @@
+//! How playback tells a step: its pace, its cards and its evidence.
+
+use faultline::player::{Action, GuideAction, Player, StepPhase, StoryAction, guide};
+use faultline::scene::DisplayList;
+
+use crate::shared::player::{kill, open, play_step};
+
+const FRAME: f64 = 1.0 / 60.0;
+
+/// Opens a step, counted from 1.
+fn open_step(name: &str, step: usize) -> Player {
+    let mut player = open(name);
+    player.offer_lesson(false);
+    player.dispatch(Action::Step(step - 1));
+    player.dispatch(Action::Guide(GuideAction::Focus(true)));
+    while player.advance_seek() {}
+    player
+}
+
+pub(super) fn texts(player: &mut Player) -> Vec<String> {
+    let mut list = DisplayList::default();
+    player.draw(&mut list);
+    [&list.ground, &list.live, &list.over].iter().flat_map(|layer| &layer.texts).map(|text| text.text.clone()).collect()
+}
+
+#[track_caller]
+fn assert_held_on(name: &str, step: usize, wanted: &[&str]) {
+    let mut player = open_step(name, step);
+    player.dispatch(Action::ShowTask(0));
+    play_step(&mut player, 0.1);
+    player.frame(0.0);
+    let texts = texts(&mut player);
+    assert!(wanted.iter().all(|wanted| texts.iter().any(|text| text.starts_with(wanted))), "{texts:?}");
+}
+
+#[test]
+fn a_followed_message_crosses_slowly_enough_to_be_read() {
+    let mut player = open_step("two-phase-commit", 1);
+    player.dispatch(Action::ShowTask(0));
+    let mut seconds = 0.0;
+    while player.step_phase() != StepPhase::Finished {
+        seconds += FRAME * f64::from(u8::from(texts(&mut player).iter().any(|text| text == "prepare: pay $10")));
+        player.frame(FRAME);
+    }
+    assert!(seconds >= 0.7, "{seconds}");
+}
+
+#[test]
+fn the_pace_does_not_change_the_run() {
+    let end = |action: Action, frame: f64| {
+        let mut player = open_step("two-phase-commit", 3);
+        player.dispatch(Action::ShowTask(0));
+        player.dispatch(action);
+        let result = play_step(&mut player, frame);
+        (player.timeline().now(), player.timeline().run().digest(), result)
+    };
+    let paced = end(Action::Story(StoryAction::AutoSpeed), FRAME);
+    assert_eq!(end(Action::Speed(2.0), 0.07), paced);
+    assert_eq!(end(Action::Story(StoryAction::SkipToResult), FRAME), paced);
+}
+
+#[test]
+fn a_chosen_speed_stays_constant() {
+    let mut player = open_step("chat", 1);
+    player.dispatch(Action::Speed(0.5));
+    player.dispatch(Action::Guide(GuideAction::Act));
+    player.frame(0.0);
+    let start = player.timeline().now();
+    (0..100).for_each(|_| _ = player.frame(0.02));
+    assert!(player.timeline().now().since(start).0.abs_diff(1_000_000) < 1_000);
+}
+
+#[test]
+fn nodes_hold_the_subject() {
+    assert_held_on("two-phase-commit", 1, &["$390", "$410"]);
+    assert_held_on("crdt", 4, &["milk"]);
+}
+
+#[test]
+fn a_stampede_is_held_while_the_database_has_its_queries() {
+    assert_held_on("cache", 3, &["20 queries", "Identical queries"]);
+    assert_held_on("cache", 4, &["1 query"]);
+}
+
+#[test]
+fn watching_again_returns_to_the_evidence_and_keeps_the_result() {
+    let mut player = open_step("cache", 3);
+    player.dispatch(Action::ShowTask(0));
+    let result = play_step(&mut player, 0.1);
+    player.frame(0.0);
+    let (held, end) = (texts(&mut player), player.timeline().now());
+    player.dispatch(Action::Story(StoryAction::WatchAgain));
+    player.frame(FRAME);
+    assert_ne!(texts(&mut player), held);
+    (0..300).for_each(|_| _ = player.frame(0.1));
+    assert_eq!((texts(&mut player), player.timeline().now()), (held, end));
+    assert_eq!(guide(&player).and_then(|model| model.result), Some(result));
+}
+
+#[test]
+fn no_answer_is_marked_if_the_premise_did_not_happen() {
+    let mut player = open_step("two-phase-commit", 4);
+    player.dispatch(kill("bank-1"));
+    let result = play_step(&mut player, 0.1);
+    assert_eq!((result.answer, result.is_expected), (None, false));
+}
