@@ -37,7 +37,10 @@ async function misfits(page, place) {
       const body = document.querySelector(".step-body");
       const button = document.querySelector("button.act")?.getBoundingClientRect();
       const atButton = button && document.elementFromPoint(button.x + button.width / 2, button.y + button.height / 2);
-      if (body.scrollHeight > body.clientHeight + 4) return `${body.scrollHeight - body.clientHeight} px of text are hidden`;
+      // The events that led to a result come last, and may need scrolling.
+      const events = document.querySelector(".led-here")?.getBoundingClientRect();
+      const hidden = events ? events.top - 8 + body.scrollTop - body.getBoundingClientRect().bottom : body.scrollHeight - body.clientHeight;
+      if (hidden > 4) return `${hidden} px of text are hidden`;
       return button && !atButton?.closest("button.act") ? "the button is covered" : "";
     });
     if (problem) found.push(`${place}, at ${size.width} px: ${problem}`);

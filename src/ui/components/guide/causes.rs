@@ -14,7 +14,8 @@ pub fn Causes() -> Html {
     let Some(story) = player.result_story().filter(|_| player.is_guided()) else { return Html::default() };
     let shown = player.shown_timeline().now();
     html! {
-        <>
+        <div class="led-here">
+            <Button id="watch-again" class="aside" text="↺ Watch it again" onclick={session.callback(Action::Story(StoryAction::WatchAgain))} />
             if story.evidence().next().is_some() {
                 <ol class="causes" aria-label={lang.attr("What led here")}>
                     for caption in story.evidence() {
@@ -24,7 +25,6 @@ pub fn Causes() -> Html {
                     }
                 </ol>
             }
-            <Button id="watch-again" class="aside" text="↺ Watch it again" onclick={session.callback(Action::Story(StoryAction::WatchAgain))} />
-        </>
+        </div>
     }
 }

@@ -69,7 +69,6 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                     if let Some(result) = &model.result { <Outcome result={result.clone()} is_challenge={step.challenge.is_some()} /> }
                     if let Some((result, answer)) = wrong_guess { <WrongGuess answer={answer.clone()} result={result.clone()} /> }
                 </div>
-                if model.result.is_some() { <Causes /> }
                 if !parameters.is_empty() && (model.result.is_none() || is_trying) {
                     <div class="dials"><Parameters models={parameters} /></div>
                 }
@@ -94,6 +93,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                         onclick={session.callback(Action::Compare(CompareAction::Lesson))}
                     />
                 }
+                if model.result.is_some() { <Causes /> }
                 if !step.takeaways.is_empty() { <Summary /> }
             </div>
             <StepFooter {is_alone} />
