@@ -13,7 +13,7 @@ use crate::shared::player::open;
 const PAGE_URL: &str = "https://example.org/faultline/";
 
 /// A chat run in which senders acknowledge too early, up to the crash of two of them.
-fn player_with_violation() -> Player {
+pub(super) fn player_with_violation() -> Player {
     let mut player = open("chat");
     player.dispatch(Action::Seek(Time(500_000)));
     player.dispatch(Action::Turn(0, Value::text("before-store")));
@@ -153,7 +153,7 @@ fn an_animation_matches_the_run_and_leaves_it_unchanged() {
         }
     };
     let images: Vec<_> = (0..6).map(&mut draw).collect();
-    assert!(images.windows(2).all(|pair| pair[0].dots != pair[1].dots), "consecutive frames differ");
+    assert!(images.windows(2).all(|pair| pair[0].live != pair[1].live), "consecutive frames differ");
     // A sender crashes at 2 s. The animation shows it, although the run is long past that time.
     assert_ne!(images[2].live, images[3].live);
     assert_eq!(draw(1).dots, images[1].dots, "earlier frames can be redrawn");

@@ -5,14 +5,14 @@ use faultline::scene::Target;
 use faultline::sim::Micros;
 
 use super::stories::texts;
-use crate::shared::player::{kill, node, open, open_document, seek};
+use crate::shared::player::{kill, open, open_document, seek};
 use crate::shared::sim::{millis, parse_document, secs};
 
 const SCENARIO: &str = r#"
 name = "one-server"
 title = "One server"
 groups = [
-  { name = "clients", kind = "generator", config = { rate = 1, timeout = "300ms", retries = 1 } },
+  { name = "clients", prefix = "client", kind = "generator", config = { rate = 1, timeout = "300ms", retries = 1 } },
   { name = "servers", prefix = "server", kind = "server", count = 1, service_time = { constant = "20ms" } },
 ]
 links = [{ between = ["clients", "servers"], delay = { constant = "15ms" } }]
@@ -21,12 +21,14 @@ links = [{ between = ["clients", "servers"], delay = { constant = "15ms" } }]
 /// Plays the followed request to its end, and returns the texts on the canvas.
 fn finish(player: &mut Player) -> Vec<String> {
     (0..400).for_each(|_| _ = player.frame(0.1));
-    assert!(player.is_following() && !player.playing());
+    let notices: Vec<_> = player.notices().iter().map(|notice| notice.told.clone()).collect();
+    assert_eq!((player.is_following(), player.playing()), (true, false), "{notices:?}");
     texts(player)
 }
 
 fn follow_client(player: &mut Player) -> Vec<String> {
-    player.dispatch(Action::Story(StoryAction::Follow(Target::Node(node(player, "clients")))));
+    let client = player.timeline().run().world.members(0)[0];
+    player.dispatch(Action::Story(StoryAction::Follow(Target::Node(client))));
     finish(player)
 }
 
@@ -38,14 +40,14 @@ fn assert_has(texts: &[String], wanted: &[&str]) {
 #[test]
 fn the_parts_of_a_request_add_up_to_its_latency() {
     let texts = follow_client(&mut open_document(parse_document(SCENARIO)));
-    assert_has(&texts, &["network 30 ms", "service 20 ms", "clients: done after 50 ms"]);
+    assert_has(&texts, &["network 30 ms", "service 20 ms", "client-1: done after 50 ms"]);
 }
 
 #[test]
 fn a_request_to_a_crashed_server_spends_its_time_in_timeouts() {
     let mut player = open_document(parse_document(SCENARIO));
     player.dispatch(kill("server-1"));
-    assert_has(&follow_client(&mut player), &["timeout 600 ms", "clients: failed after"]);
+    assert_has(&follow_client(&mut player), &["timeout 600 ms", "client-1: failed after"]);
 }
 
 #[test]
@@ -66,17 +68,14 @@ fn a_link_carries_the_request() {
     follow_client(&mut player);
     let (moment, view) = player.share();
     let mut recipient = Player::from_link(&player.link(&moment, &view).0.fragment, true).expect("the link opens");
+    recipient.dispatch(Action::Resize(900.0, 640.0));
     assert_has(&finish(&mut recipient), &["network", "clients: done after"]);
     assert_eq!(recipient.timeline().run().digest(), player.timeline().run().digest());
 }
 
 #[test]
 fn a_violation_leads_to_a_request() {
-    let mut player = open("two-phase-commit");
-    player.offer_lesson(false);
-    player.dispatch(Action::Step(5));
-    player.dispatch(Action::ShowTask(0));
-    crate::shared::player::play_step(&mut player, 0.1);
+    let mut player = super::exports::player_with_violation();
     player.dispatch(Action::Story(StoryAction::FollowViolation(0)));
     assert_has(&finish(&mut player), &["network"]);
 }

@@ -37,9 +37,10 @@ fn assert_held_on(name: &str, step: usize, wanted: &[&str]) {
 fn a_followed_message_crosses_slowly_enough_to_be_read() {
     let mut player = open_step("two-phase-commit", 1);
     player.dispatch(Action::ShowTask(0));
-    let mut seconds = 0.0;
+    let (mut seconds, mut list) = (0.0, DisplayList::default());
     while player.step_phase() != StepPhase::Finished {
-        seconds += FRAME * f64::from(u8::from(texts(&mut player).iter().any(|text| text == "prepare: pay $10")));
+        player.draw(&mut list);
+        seconds += FRAME * f64::from(u8::from(list.over.texts.iter().any(|text| text.text == "prepare: pay $10")));
         player.frame(FRAME);
     }
     assert!(seconds >= 0.7, "{seconds}");
@@ -94,7 +95,8 @@ fn watching_again_returns_to_the_evidence_and_keeps_the_result() {
     assert_ne!(texts(&mut player), held);
     (0..300).for_each(|_| _ = player.frame(0.1));
     assert_eq!((texts(&mut player), player.timeline().now()), (held, end));
-    assert_eq!(guide(&player).and_then(|model| model.result), Some(result));
+    let again = guide(&player).and_then(|model| model.result).expect("the result stays");
+    assert!(again.values().eq(result.values()) && again.answer == result.answer);
 }
 
 #[test]

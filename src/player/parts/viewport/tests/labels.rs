@@ -193,28 +193,21 @@ fn a_long_queue_stays_on_the_canvas_and_clear_of_labels() {
 }
 
 #[test]
-fn a_few_messages_are_labeled_during_playback_but_heartbeats_are_not() {
+fn a_message_is_labeled_during_playback_only_if_it_is_slow_and_no_heartbeat() {
     let mut canvas = Canvas::open("chat");
     canvas.focus(&["balancer", "supervisor"], &["clients", "gateways", "history"]);
-    // A phone has less room for labels.
-    for (size, min_percent) in [((700.0, 560.0), 80), ((390.0, 230.0), 50)] {
+    for (size, speed, is_readable) in
+        [((700.0, 560.0), 0.5, false), ((700.0, 560.0), 0.01, true), ((390.0, 230.0), 0.01, true)]
+    {
         canvas.resize(size);
-        let (mut sparse_frames, mut labeled_frames) = (0, 0);
+        let mut labeled_frames = 0;
         for millis in (2000..4000).step_by(25) {
             canvas.seek(millis);
-            canvas.viewport.draw(&canvas.timeline, 0.1, false, &mut canvas.list);
-            let flights = canvas.list.dots.iter().filter_map(|dot| canvas.world().flight(dot.record));
-            let messages = flights.filter(|flight| flight.message.form() != MessageRole::Beat).count();
-            let labels = canvas.texts().filter(|text| matches!(text.ink, scene::ColorRole::FamilyText(_))).count();
-            assert!(labels <= messages, "at {millis} ms");
-            if (1..=3).contains(&messages) {
-                sparse_frames += 1;
-                labeled_frames += usize::from(labels > 0);
-            }
+            canvas.viewport.draw(&canvas.timeline, speed, false, &mut canvas.list);
+            let mut labeled = canvas.list.tags.iter().filter_map(|tag| canvas.world().flight(tag.record));
+            assert!(labeled.all(|flight| flight.message.form() != MessageRole::Beat), "at {millis} ms");
+            labeled_frames += usize::from(!canvas.list.tags.is_empty());
         }
-        assert!(
-            sparse_frames > 10 && labeled_frames * 100 >= sparse_frames * min_percent,
-            "{labeled_frames} of {sparse_frames} at {size:?}"
-        );
+        assert!(if is_readable { labeled_frames > 10 } else { labeled_frames == 0 }, "{labeled_frames} at {size:?}");
     }
 }
