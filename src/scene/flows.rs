@@ -100,7 +100,7 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
         // A few levels keep the flow steady, and an animated SVG small.
         let level = libm::roundf(libm::log2f(stream.rate * 4.0)).min(10.0);
         if level >= 0.0 && !list.cut_links.get(&scene.line_key(stream.from, stream.to)).is_some_and(|is_cut| *is_cut) {
-            let opacity = (0.3 + 0.1 * level).min(1.0) * if scene.narration.is_told { 0.65 } else { 0.9 };
+            let opacity = (0.3 + 0.1 * level).min(1.0) * if scene.narration.is_narrated { 0.65 } else { 0.9 };
             let beads = Pen::new(stream.color, 2.5 + 0.4 * level).alpha((255.0 * opacity) as u8);
             draw_beads(scene, list, (path.from, path.control, path.to), beads, stream.is_reply);
         }

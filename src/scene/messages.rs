@@ -144,7 +144,7 @@ pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut Di
         }
         let role = flight.message.form();
         let link = scene.line_key(flight.from, flight.to);
-        let lights_link = !narration.is_told && role != MessageRole::Beat && !list.cut_links.contains_key(&link);
+        let lights_link = !narration.is_narrated && role != MessageRole::Beat && !list.cut_links.contains_key(&link);
         if world.in_flight() <= MAX_HIGHLIGHTED && lights_link && !highlighted.contains(&link) {
             highlighted.push(link);
             let pen = Pen::new(ColorRole::Family(flight.message.family()), 1.5).alpha(110);
@@ -161,8 +161,8 @@ pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut Di
             MessageRole::Refuse => Mark::Minus,
             MessageRole::Request | MessageRole::Reply | MessageRole::Beat => Mark::None,
         };
-        let shows_mark = !is_dense && !narration.is_told && (view.paused || view.camera.zoom >= MIN_MARK_ZOOM);
-        let is_quiet = is_dense || narration.is_told;
+        let shows_mark = !is_dense && !narration.is_narrated && (view.paused || view.camera.zoom >= MIN_MARK_ZOOM);
+        let is_quiet = is_dense || narration.is_narrated;
         let hides_tail = is_quiet || flight.held || is_static || role == MessageRole::Beat;
         list.dots.push(Dot {
             x: at.x,
@@ -265,7 +265,7 @@ pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut Dis
 
 /// Labels the messages of a paused run, unless a story has chosen which to label.
 pub(super) fn label_messages(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
-    if !scene.view.paused || scene.narration.is_told || !scene.is_detailed || list.dots.len() > MAX_HIGHLIGHTED {
+    if !scene.view.paused || scene.narration.is_narrated || !scene.is_detailed || list.dots.len() > MAX_HIGHLIGHTED {
         return;
     }
     let flights = list.dots.iter().filter_map(|dot| Some((dot, scene.world.flight(dot.record)?)));

@@ -29,7 +29,7 @@ pub(crate) struct Narration<'a> {
     /// Replaces the messages' own labels.
     pub labeler: Option<Labeler<'a>>,
     /// Whether a story decides which messages are labeled. The others are then a quiet background.
-    pub is_told: bool,
+    pub is_narrated: bool,
     pub followed: Vec<Followed<'a>>,
     pub streams: Vec<Stream>,
     /// The nodes that a followed message or an event has just changed, with the age of the change from 0 to 1.

@@ -19,6 +19,8 @@ const SIZE: f32 = 13.0;
 const COMPACT_SIZE: f32 = 11.5;
 /// The distance from a link to its labels, in pixels.
 const GAP: f32 = 11.0;
+/// The highest speed of a label, in pixels per second.
+const MAX_SPEED: f32 = 1_200.0;
 /// The paths of two labels are compared at this many times, and may overlap at that many.
 const SAMPLES: u8 = 8;
 const MAX_OVERLAPS: usize = 2;
@@ -31,6 +33,8 @@ pub(crate) struct Tag {
     pub at: Point,
     /// 1 for the right of its direction, and −1 for the left.
     side: f32,
+    /// The seconds of playback at which it was last placed.
+    placed_at: Option<f64>,
     size: f32,
     colors: (ColorRole, ColorRole),
     is_hollow: bool,
@@ -96,7 +100,7 @@ fn carriers<'a>(scene: &Scene<'a>, list: &DisplayList) -> Vec<Carrier<'a>> {
             seconds_left: hop.seconds_left,
         })
     });
-    let is_labeling = !narration.is_told && !scene.view.paused && scene.is_detailed;
+    let is_labeling = !narration.is_narrated && !scene.view.paused && scene.is_detailed;
     let Some(seconds_until) = narration.seconds_until.filter(|_| is_labeling) else { return followed.collect() };
     // In a crowd, a few labels would be arbitrary.
     let is_sparse = list.dots.len() <= 4 * MAX_TAGS;
@@ -135,6 +139,7 @@ pub(super) fn draw(scene: &Scene, list: &mut DisplayList) {
             text: carrier.text.clone(),
             at: Point::default(),
             side,
+            placed_at: None,
             size: if scene.view.is_small() { COMPACT_SIZE } else { SIZE },
             colors: colors(scene, carrier.ends, carrier.message),
             is_hollow: is_reply(carrier.message),
@@ -159,7 +164,12 @@ pub(super) fn draw(scene: &Scene, list: &mut DisplayList) {
     for tag in &mut list.tags {
         let Some(carrier) = carrier_of(tag) else { continue };
         let BoundingBox { min, max } = carrier.bounds(tag, 0.0, scene);
-        tag.at = min.mix(max, 0.5);
+        // If its link moves or its message is released, a label glides to its new place.
+        let (target, clock) = (min.mix(max, 0.5), scene.narration.clock);
+        let elapsed = tag.placed_at.replace(clock).map(|placed_at| (clock - placed_at) as f32);
+        let reach = elapsed.filter(|elapsed| *elapsed > 0.0 && !scene.view.paused).map(|elapsed| elapsed * MAX_SPEED);
+        let share = reach.map_or(1.0, |reach| reach / tag.at.distance(target).max(1e-3));
+        tag.at = if share < 1.0 { tag.at.mix(target, share) } else { target };
         tag.draw(&mut list.over, tag.at);
     }
 }

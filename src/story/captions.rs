@@ -133,10 +133,10 @@ pub(super) fn add(
     let mut ended: Vec<usize> = threads.clone();
     ended.compact_sort();
     ended.dedup();
-    let is_told = |end: &Completion| {
+    let is_narrated = |end: &Completion| {
         end.at <= story.to && brief.shows(end.node, world) && (request.is_some() || is_client(world, end.node))
     };
-    for end in ended.iter().filter_map(|thread| recording.threads[*thread].completion).filter(is_told) {
+    for end in ended.iter().filter_map(|thread| recording.threads[*thread].completion).filter(is_narrated) {
         let (name, latency) = (writer.name(end.node), format_duration(end.latency));
         let text =
             if end.is_failure { tr!("{name}: failed after {latency}") } else { tr!("{name}: done after {latency}") };

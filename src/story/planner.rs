@@ -30,6 +30,8 @@ const MAX_SCRIPT_LIMITS: u64 = 20;
 pub(crate) enum RequestPick {
     /// The one that caused a record, at about this time.
     Record(RecordId, Time),
+    /// The one that caused a record of a violation at this node and time, or else the last to reach the node by then.
+    Violation(RecordId, NodeId, Time),
     /// The next one of a node.
     Node(NodeId),
     /// The one that is nearest to having ended at this time with this latency.
@@ -124,7 +126,7 @@ impl Planner {
                     world.now().0 as f64 * MAX_RECORDS_BEFORE_REQUEST as f64 / world.last_record().0.max(1) as f64;
                 let age = Micros::from_f64(affordable).min(MAX_REQUEST_AGE);
                 let (start, at) = match pick {
-                    RequestPick::Record(_, at) => (before(at, age), at),
+                    RequestPick::Record(_, at) | RequestPick::Violation(.., at) => (before(at, age), at),
                     RequestPick::Node(_) => (world.now(), world.now()),
                     RequestPick::Latency(at, latency) => (before(at, latency + age.min(Micros::secs(1))), at),
                 };

@@ -345,6 +345,10 @@ impl Recording {
         let has_hops = |thread: &usize| !self.threads[*thread].hops.is_empty();
         match pick {
             RequestPick::Record(record, _) => self.locate(record).map(|(thread, _)| thread).filter(has_hops),
+            RequestPick::Violation(record, node, at) => {
+                let last = || self.hops.iter().rfind(|hop| hop.to == node && hop.sent <= at && !is_heartbeat(hop));
+                self.find_request(RequestPick::Record(record, at), now).or_else(|| Some(last()?.thread))
+            }
             RequestPick::Node(node) => {
                 let started = self.hops.iter().find(|hop| {
                     let thread = &self.threads[hop.thread];

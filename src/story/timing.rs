@@ -61,8 +61,8 @@ fn distribute(story: &Story, brief: &Brief, is_crowded: bool, demands: &[Demand]
     let mut parts = segments(demands, story.prologue, story.from);
     let prologue_len = parts.len();
     parts.extend(segments(demands, story.from, story.to));
-    let is_told = story.hold.is_some() || matches!(brief.goal, Goal::Request(_));
-    let longest_wait = if is_told && !is_crowded { MAX_WAIT_SECONDS } else { f64::MAX };
+    let is_narrated = story.hold.is_some() || matches!(brief.goal, Goal::Request(_));
+    let longest_wait = if is_narrated && !is_crowded { MAX_WAIT_SECONDS } else { f64::MAX };
     let natural = |part: &Segment| (part.length.0 as f64 / 1e6 / brief.speed).min(longest_wait);
     let main = &parts[prologue_len..];
     let demanded: f64 = main.iter().map(|part| part.seconds).sum();

@@ -589,8 +589,8 @@ impl Player {
     /// Returns the built-in poster of a run that has just been opened. That of a paused lesson step has one frame.
     pub(crate) fn poster_spec(&self, size: (f32, f32)) -> AnimationSpec {
         let from = self.destination();
-        let is_told = self.playing() && self.can_tell_story() && !self.playback.is_chosen();
-        let opening = is_told.then(|| self.plan_now(Goal::Passage(from))).flatten();
+        let is_narrated = self.playing() && self.can_narrate() && !self.playback.is_chosen();
+        let opening = is_narrated.then(|| self.plan_now(Goal::Passage(from))).flatten();
         let full_length = opening.map_or(from + playback_time(CLIP_SECONDS, self.speed()), |story| story.to);
         let pause = if self.playing() { self.guide.pending_pause(&self.timeline) } else { Some(from) };
         let to = pause.map_or(full_length, |pause| pause.clamp(Time(from.0 + 1), full_length));

@@ -34,13 +34,13 @@ impl Player {
     }
 
     /// Returns whether the speed can follow a story. Two runs have no common one, and code is too slow to run twice.
-    pub(crate) fn can_tell_story(&self) -> bool {
+    pub(crate) fn can_narrate(&self) -> bool {
         self.baseline.is_none() && !self.has_code()
     }
 
     /// Returns whether the speed follows the story, because no constant one has been chosen.
     pub(crate) fn has_auto_speed(&self) -> bool {
-        self.playback.is_automatic() && self.can_tell_story()
+        self.playback.is_automatic() && self.can_narrate()
     }
 
     /// Lets the speed of an embed follow the story, unless its link sets one.
@@ -72,7 +72,7 @@ impl Player {
             return self.narrator.wanted_request;
         }
         let begun = self.timeline.run().experiment().filter(|_| self.step_phase() != StepPhase::Asking);
-        if let Some(experiment) = begun.filter(|_| self.can_tell_story()) {
+        if let Some(experiment) = begun.filter(|_| self.can_narrate()) {
             let is_known = |story: &Rc<Story>| story.hold.is_some() || now < story.to && experiment.outcome().is_none();
             if !self.narrator.experiment.as_ref().is_some_and(is_known) && self.timeline.run().world.halted().is_none()
             {
@@ -287,10 +287,11 @@ impl Player {
             StoryAction::FollowLatency(at, latency) => self.follow(RequestPick::Latency(at, latency)),
             StoryAction::FollowViolation(index) => {
                 let Some(violation) = self.timeline.run().violations().get(index) else { return };
-                let last = evidence::evidence(&self.timeline, violation).pop();
-                let (record, at) =
-                    last.map_or((violation.record, violation.at), |message| (message.sent.id, message.sent.at));
-                self.follow(RequestPick::Record(record, at));
+                let cause = violation.evidence.first().copied().unwrap_or(violation.record);
+                self.follow(match evidence::evidence(&self.timeline, violation).pop() {
+                    Some(message) => RequestPick::Record(message.sent.id, message.sent.at),
+                    None => RequestPick::Violation(cause, violation.node, violation.at),
+                });
             }
             StoryAction::StopFollowing => self.narrator.request = None,
             StoryAction::WatchAgain => self.watch_again(),
@@ -394,7 +395,7 @@ impl Player {
         if let Some(story) = request.as_ref().filter(covers) {
             return Some(story.clone());
         }
-        (self.can_tell_story() && !self.playback.is_chosen()).then_some(())?;
+        (self.can_narrate() && !self.playback.is_chosen()).then_some(())?;
         let has_result = self.timeline.run().experiment().and_then(Experiment::outcome).is_some();
         let known = self.experiment_story().filter(covers).filter(|_| has_result).cloned();
         // A poster shows the passage with which the live run opens.

@@ -63,11 +63,11 @@ impl<'a> Shot<'a> {
 pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narration<'a> {
     let footer = Footer { height: footer_height, ..Footer::default() };
     let mut narration =
-        Narration { clock: shot.clock, is_told: shot.is_awaiting_story, footer, ..Narration::default() };
+        Narration { clock: shot.clock, is_narrated: shot.is_awaiting_story, footer, ..Narration::default() };
     let Some(story) = shot.story else { return narration };
     let now = world.now();
     if let Some(proof) = shot.proof {
-        narration.is_told = true;
+        narration.is_narrated = true;
         narration.pins = story.evidence().flat_map(pins).collect();
         narration.marked.clone_from(&proof.marked);
         narration.footer.readouts.clone_from(&proof.readouts);
@@ -87,7 +87,7 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
         progress: world.flight(hop.record).map_or(1.0, |flight| progress(now, flight.sent, flight.due)),
         seconds_left: -shot.age(hop.handled),
     }));
-    narration.is_told = !shot.is_paused || !narration.followed.is_empty();
+    narration.is_narrated = !shot.is_paused || !narration.followed.is_empty();
     for (at, node) in story.changes.iter().filter(|(at, _)| *at <= now) {
         let age = (shot.age(*at) / CHANGE_SECONDS) as f32;
         narration.changes.extend((age < 1.0).then_some((*node, age.max(0.0))));

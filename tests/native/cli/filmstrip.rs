@@ -19,7 +19,7 @@ fn a_filmstrip_has_sheets_a_result_and_the_time_of_each_label() {
 }
 
 #[test]
-fn a_story_that_the_run_does_not_tell_is_a_problem() {
+fn a_story_that_does_not_match_the_run_is_a_problem() {
     check_with("story.follow = [{ messages = [\"Vote\"] }]").expect(1, &["story.follow matches no message"]);
     check_with("story.hold.when.happened.event = \"paused\"").expect(1, &["the moment of story.hold does not come"]);
 }

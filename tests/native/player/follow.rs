@@ -78,4 +78,5 @@ fn a_violation_leads_to_a_request() {
     let mut player = super::exports::player_with_violation();
     player.dispatch(Action::Story(StoryAction::FollowViolation(0)));
     assert_has(&finish(&mut player), &["network"]);
+    assert!(player.timeline().now() >= millis(1_941), "it is the message that was acknowledged and then lost");
 }

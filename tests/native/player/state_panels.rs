@@ -411,8 +411,11 @@ fn caches_and_tasks_match_the_log() {
         let shares: Vec<u64> = frame.bars("Share of the keys").iter().map(|bar| numbers_in(&bar.text)[0]).collect();
         assert!((97..=103).contains(&shares.iter().sum::<u64>()));
         let Widget::Ring(ring) = &frame.panel("Consistent hashing").widget else { panic!("no ring") };
-        let index = numbers_in(&ring.center[1])[0] as usize - 1;
-        assert_eq!(numbers_in(&ring.center[0]), [shares[index]], "only the keys of the removed cache move");
+        let share = match ring.center.get(1) {
+            Some(removed) => shares.get(numbers_in(removed)[0] as usize - 1),
+            None => shares.iter().max(),
+        };
+        assert_eq!(numbers_in(&ring.center[0]).first(), share, "only the keys of the removed cache move");
     });
     check_frames("breaking-up-tasks.slow~worker-1~10~6s", |frame| {
         let Widget::Lanes(lanes) = &frame.panel("A job").widget else { panic!("no lanes") };

@@ -78,7 +78,7 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
             }
             if (!player.is_guided() || player.lesson_step() > 0) && !player.is_following() {
                 <SpeedPicker
-                    speeds={player.can_tell_story().then_some(AUTO_SPEED).into_iter().chain(player.speeds()).collect::<Vec<_>>()}
+                    speeds={player.can_narrate().then_some(AUTO_SPEED).into_iter().chain(player.speeds()).collect::<Vec<_>>()}
                     current={if player.has_auto_speed() { AUTO_SPEED } else { player.speed() }}
                 />
             }
