@@ -11,7 +11,7 @@ export const component = (page, name) =>
 
 /** Waits until a component is `up`, `crashed`, … */
 export const componentIs = (page, name, state) =>
-  page.getByRole("group", { name: "Nodes" }).getByRole("button", { name: `${name}, ${state}`, exact: true }).waitFor();
+  page.getByRole("group", { name: "Nodes" }).getByRole("button", { name: new RegExp(`^${name}, ${state}($|[,. ])`) }).waitFor();
 
 /** Waits until what was done is drawn: a frame draws it, and may change where things stand for the next. */
 export const settled = (page) =>

@@ -77,6 +77,6 @@ fn a_link_carries_the_request() {
 fn a_violation_leads_to_a_request() {
     let mut player = super::exports::player_with_violation();
     player.dispatch(Action::Story(StoryAction::FollowViolation(0)));
-    assert_has(&finish(&mut player), &["network"]);
-    assert!(player.timeline().now() >= millis(1_941), "it is the message that was acknowledged and then lost");
+    assert_has(&finish(&mut player), &["gateway-1 → client-4: message accepted"]);
+    assert_eq!(player.timeline().now().0, 1_940_786, "it is the message that was acknowledged and then lost");
 }
