@@ -174,8 +174,9 @@ test("the live run takes over at the poster's time, and carries out a click", as
   assert((await progress(bar, 0.499)) < 0.501);
   await page.waitForTimeout(2000);
   app.finish();
-  const { at, speed } = await page.locator("faultline-figure").evaluate((element) => element.pause());
-  assert(at / speed > 2, `${at} s at speed ${speed}`);
+  const { at } = await page.locator("faultline-figure").evaluate((element) => element.pause());
+  // The poster has played for 2 s, slowed for its first messages.
+  assert(at > 0.2, `${at} s`);
   assert.equal(await bar.count(), 0);
   const actions = page.frameLocator("iframe.runs").getByRole("group", { name: "Actions" });
   await actions.getByText("server-3").waitFor();
@@ -190,8 +191,8 @@ test("the first screen takes over from its poster, and a click on the server off
   await page.waitForTimeout(1500);
   app.finish();
   await page.locator(".selection-tools").getByRole("button", { name: "Kill" }).waitFor();
-  // The step starts at 6 s and plays at 0.7 times real time.
-  assert((await clock(page)) > 7);
+  // The step starts at 6 s, and the poster has played for 1.5 s, slowed for its first message.
+  assert((await clock(page)) > 6.15);
 });
 
 test("a link's run does not continue from the example", async (t) => {
