@@ -64,7 +64,7 @@ export const STATES = [
     await page.locator("#lecture").click();
     await page.locator(".page.lecture").waitFor();
   }],
-  ["a guided step", "#1~cache.step~2.end", async (page) => {
+  ["a guided step", "#1~chat.step~2.end", async (page) => {
     await page.locator("#mode").click();
     await page.locator(".evidence-panel").waitFor();
   }],
