@@ -420,7 +420,7 @@ schema! {
         pub setup: Option<StepSetup> [silent],
         /// What the step shows. Defaults to the canvas alone.
         pub screen: Option<Screen> [silent],
-        /// How the canvas tells the step.
+        /// How the canvas presents the step.
         pub story: Option<super::StepStory> [silent],
         /// The prediction to ask for, or the goal of a challenge.
         pub question: String [silent],

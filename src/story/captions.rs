@@ -93,7 +93,7 @@ pub(super) fn add(
         incidents.clone().filter(|other| other.kind == IncidentKind::Declared && step.is_some()).collect();
     let mut counts: SortedMap<&str, usize> = SortedMap::new();
     incidents.clone().for_each(|incident| *counts.or_default(&incident.name) += 1);
-    // What the reader did and what went wrong are told even if their node is hidden.
+    // What the reader did and what went wrong get captions even if their node is hidden.
     for incident in incidents
         .clone()
         .filter(|incident| incident.kind >= IncidentKind::Declared || brief.shows(incident.node, world))

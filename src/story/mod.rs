@@ -48,12 +48,12 @@ pub(crate) struct Story {
     pub changes: Vec<(Time, NodeId)>,
     /// Where the time of a followed request went: its start, and the end of each part.
     pub path: Option<(Time, Vec<(Spent, Time)>)>,
-    /// The actions of the run that it tells.
+    /// The actions of the run that it covers.
     pub actions: Vec<TimedAction>,
 }
 
 impl Story {
-    /// Returns whether the timeline is still the run that the story tells. A script's actions may be yet to come.
+    /// Returns whether the timeline is still the run that the story covers. A script's actions may be yet to come.
     pub fn is_true_of(&self, timeline: &Timeline) -> bool {
         let actual = timeline.actions();
         let actual = &actual[..actual.partition_point(|action| action.at <= self.to)];

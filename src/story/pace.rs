@@ -111,7 +111,7 @@ mod tests {
         for at in [0, 1_000_000, 1_013_337, 1_040_000, 1_040_001, 3_040_001, 9_999_999].map(Time) {
             assert_eq!(pace.time_at(pace.seconds_at(at)), at);
         }
-        assert_eq!(pace.time_at(1.4), Time(1_040_000), "the clock stands still during a dwell");
+        assert_eq!(pace.time_at(1.4), Time(1_040_000), "the clock pauses during a dwell");
         assert!((pace.seconds_between(Time(4_000_000), Time(6_000_000)) - 1.0).abs() < 1e-9);
     }
 }

@@ -83,7 +83,7 @@ pub(crate) struct Planner {
     version: (BranchId, usize),
     timeline: Timeline,
     runner: ScriptRunner,
-    /// The interval to tell. An experiment or a request may end it earlier.
+    /// The story's interval. An experiment or a request may end it earlier.
     from: Time,
     to: Time,
     record_from: Time,

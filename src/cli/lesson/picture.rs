@@ -1,4 +1,4 @@
-//! Checks that the picture tells a step: its labels can be read, and its result's numbers and subject are drawn.
+//! Checks that the picture explains a step: its labels can be read, and its result's numbers and subject are drawn.
 
 use crate::player::ResultModel;
 use crate::scenario::LessonStep;
@@ -56,10 +56,10 @@ fn check_labels(film: &Film, findings: &mut Findings) {
 }
 
 fn check_subject(film: &Film, step: &LessonStep, findings: &mut Findings) {
-    let Some(told) = film.player.result_story() else { return };
+    let Some(played) = film.player.result_story() else { return };
     let story = step.story.clone().unwrap_or_default();
     let events: Vec<String> =
-        told.evidence().map(|caption| format!("{} {}", caption.number.unwrap_or_default(), caption.text)).collect();
+        played.evidence().map(|caption| format!("{} {}", caption.number.unwrap_or_default(), caption.text)).collect();
     findings.notes.extend((!events.is_empty()).then(|| format!("evidence: {}", events.join("; "))));
     let has_cards = !film.canvas.cards.is_empty();
     let has_panel =
@@ -70,7 +70,7 @@ fn check_subject(film: &Film, step: &LessonStep, findings: &mut Findings) {
         "the canvas has no room for story.cards; hide or collapse a group",
     );
     report(
-        !has_cards && !has_panel && told.hops.is_empty(),
+        !has_cards && !has_panel && played.hops.is_empty(),
         "the subject is not in the picture: the step has no cards, panel or chart, and follows no message",
     );
     report(
@@ -78,6 +78,6 @@ fn check_subject(film: &Film, step: &LessonStep, findings: &mut Findings) {
         "the result has no evidence: no event is marked, and there is no panel or chart",
     );
     let follows_some = story.follow.iter().any(|rule| rule.count != Some(0));
-    report(follows_some && told.hops.is_empty(), "story.follow matches no message between the nodes on the canvas");
-    report(story.hold.is_some() && !told.is_hold_found, "the moment of story.hold does not come before the result");
+    report(follows_some && played.hops.is_empty(), "story.follow matches no message between the nodes on the canvas");
+    report(story.hold.is_some() && !played.is_hold_found, "the moment of story.hold does not come before the result");
 }

@@ -141,7 +141,7 @@ pub enum Action {
     Fault(FaultAction),
     /// Runs or checks the scenario's code.
     Code(CodeAction),
-    /// Follows a request, or changes how playback tells its story.
+    /// Follows a request, or changes how playback presents its story.
     Story(StoryAction),
 }
 

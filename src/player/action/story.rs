@@ -1,4 +1,4 @@
-//! Actions on the story that playback tells.
+//! Actions on the story that playback follows.
 
 use crate::scene::Target;
 use crate::sim::{Micros, Time};

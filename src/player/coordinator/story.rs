@@ -171,7 +171,7 @@ impl Player {
         self.playing() || self.narrator.review.as_ref().is_some_and(|review| review.is_playing)
     }
 
-    /// Returns the story that the canvas tells.
+    /// Returns the story that the canvas shows.
     pub(crate) fn shown_story(&self) -> Option<&Rc<Story>> {
         self.held_story().or_else(|| self.pacing_story())
     }

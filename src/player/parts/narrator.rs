@@ -31,7 +31,7 @@ pub struct Narrator {
     playhead: Option<Playhead>,
 }
 
-/// A position in a story. A simulated time alone is not enough, because the clock stands still for some captions.
+/// A position in a story. A simulated time alone is not enough, because the clock pauses for some captions.
 struct Playhead {
     story: Rc<Story>,
     at: Time,
@@ -49,7 +49,7 @@ pub struct Review {
 
 pub enum Planning {
     Pending,
-    /// `None` if there is nothing to tell.
+    /// `None` if there is no story.
     Done(Option<Rc<Story>>),
 }
 

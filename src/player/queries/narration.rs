@@ -100,7 +100,7 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
         }
     }
     let begun = &story.captions[..story.captions.partition_point(|caption| caption.at <= now)];
-    // What happened before the action is told only by a replay.
+    // What happened before the action is shown only by a replay.
     let is_current = |caption: &&Caption| {
         let is_lingering = shot.age(caption.at) < reading_seconds(&caption.text) + CAPTION_LINGER_SECONDS;
         (is_lingering || story.path.is_some()) && (caption.at >= story.from || shot.is_replay)

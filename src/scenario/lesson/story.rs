@@ -1,11 +1,11 @@
-//! How the canvas tells a step: what its nodes hold, what playback follows, and where the result is held.
+//! How the canvas presents a step: what its nodes hold, what playback follows, and where the result is held.
 
 use crate::scenario::Condition;
 use crate::scenario::schema::{keyword_schema, schema};
 use crate::sim::{Micros, SortedMap, Value};
 
 schema! {
-    /// How the canvas tells a step. Every key has a default, and none changes the run.
+    /// How the canvas presents a step. Every key has a default, and none changes the run.
     #[derive(Clone, Debug, Default, PartialEq)]
     #[non_exhaustive]
     pub struct StepStory {

@@ -1,4 +1,4 @@
-//! How playback tells a step: its pace, its cards and its evidence.
+//! How playback presents a step: its pace, its cards and its evidence.
 
 use faultline::player::{Action, GuideAction, Player, StepPhase, StoryAction, guide};
 use faultline::scene::DisplayList;
