@@ -11,6 +11,8 @@ const stage = await setUp();
 
 /** Presses a button of the share dialog and reads the file that the browser gets. */
 async function saved(page, name) {
+  // Chromium silently drops the 11th download within a second.
+  await page.waitForTimeout(110);
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name, exact: true }).click()]);
   return { name: download.suggestedFilename(), bytes: await readFile(await download.path()) };
 }
