@@ -12,7 +12,7 @@ use crate::trace::Stat;
 use super::schema::{keyword_schema, schema};
 use super::{Condition, Document, Lesson, LessonStep, UnresolvedAction};
 
-pub(crate) use expression::{evaluate, is_true};
+pub(crate) use expression::{comparison, conjuncts, evaluate, is_true};
 pub use story::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory, StoryCaption};
 pub use tool::LessonTool;
 

@@ -6,7 +6,7 @@ use crate::sim::{NodeId, SortedMap, Status};
 
 use super::collapsed::CollapsedGroups;
 use super::fit::glyph_scale;
-use super::geometry::{BoundingBox, Path, Point, clamp, length};
+use super::geometry::{BoundingBox, Path, Point, length};
 use super::glyph::{Sprite, draw_card, edge_distance, glyph_for_kind, half_size, radius};
 use super::layer::{Layer, Pen};
 use super::layout::Layout;
@@ -19,8 +19,7 @@ pub(super) const MAX_DETAILED: usize = 300;
 /// Glyphs below this scale are drawn without details, unless there are only a few.
 const MIN_DETAILED_SCALE: f32 = 0.42;
 const FEW_NODES: usize = 48;
-/// The least distance from a removed node to the edge of a step's canvas, and from a link to a card, in pixels.
-const REMOVED_MARGIN: f32 = 32.0;
+/// The least distance from a link to a card, in pixels.
 const CARD_CLEARANCE: f32 = 16.0;
 
 /// Fills `sprites`, indexed by node ID, for all current and removed nodes.
@@ -31,12 +30,7 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
     // Messages may still refer to a removed node. Its glyph and group are no longer known.
     let draws_all = (0..glyphs.len() as u32).all(|template| view.draws(template) || layout.focus().hides(template));
     let removed_sprite = |id: NodeId| {
-        let mut at = view.to_screen(layout.position(id).filter(|_| draws_all)?);
-        // The others have closed ranks, which may have moved its place off the canvas.
-        if layout.focus().respaces {
-            at.x = clamp(at.x, REMOVED_MARGIN, view.width - REMOVED_MARGIN);
-            at.y = clamp(at.y, view.insets.top + REMOVED_MARGIN, view.height - view.insets.bottom - REMOVED_MARGIN);
-        }
+        let at = view.to_screen(layout.position(id).filter(|_| draws_all)?);
         Some(Sprite { at, glyph: Glyph::Worker, family: Family::Work, card: None })
     };
     for (next, node) in world.nodes() {
@@ -51,10 +45,7 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
         id.0 += 1;
     }
     // Removed nodes with IDs above the last existing node appear only in the layout.
-    while let Some(sprite) = removed_sprite(id) {
-        sprites.push(Some(sprite));
-        id.0 += 1;
-    }
+    sprites.extend((id.0..layout.id_limit()).map(|id| removed_sprite(NodeId(id))));
 }
 
 /// The inputs for drawing one frame.

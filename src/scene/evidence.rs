@@ -5,6 +5,7 @@ use crate::sim::{CompactSort, NodeId};
 use super::context::Scene;
 use super::display_list::DisplayList;
 use super::geometry::{BoundingBox, Path, Point, clamp};
+use super::glyph::Sprite;
 use super::layer::{Dash, Item, Layer, Pen, Text};
 use super::narration::Pin;
 use super::placer::TextPlacer;
@@ -40,38 +41,61 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
     let mut taken: Vec<Point> = Vec::new();
     let mut labels = Vec::new();
     let mut removed: Vec<NodeId> = narration.pins.iter().flat_map(|pin| [Some(pin.from), pin.to]).flatten().collect();
-    removed.retain(|id| scene.world.node(*id).is_none());
+    removed.extend(scene.layout.focus().vacancies().map(|(id, _)| id));
+    removed.retain(|id| scene.world.node(*id).is_none() && scene.stack(*id).is_none());
     removed.compact_sort();
     removed.dedup();
-    removed.into_iter().for_each(|id| draw_removed(scene, placer, &mut list.live, id));
+    // A pin on a removed node must not land on one that has taken its place.
+    removed.retain(|id| !draw_removed(scene, placer, &mut list.live, *id));
     for (index, pin) in narration.pins.iter().enumerate() {
         // The messages to a stack share one link.
         let shapes = |pin: &Pin| (pin.number, scene.layout.anchor(pin.from), pin.to.map(|to| scene.layout.anchor(to)));
-        if narration.pins[..index].iter().any(|other| shapes(other) == shapes(pin)) {
+        let is_placeless = removed.iter().any(|id| *id == pin.from || Some(*id) == pin.to);
+        if is_placeless || narration.pins[..index].iter().any(|other| shapes(other) == shapes(pin)) {
             continue;
         }
         let Some(at) = draw_pin(scene, list, pin, &taken) else { continue };
         taken.push(at);
         let BoundingBox { min, max } = BoundingBox::around(at, PIN_RADIUS);
         placer.reserve(min, max);
-        labels.push(Text { size: 11.5, weight: 600, ..Text::label(at, pin.label, pin_color(pin.is_fault)) });
+        let direction = pin.to.and_then(|to| scene.path(pin.from, to)).map(|path| path.at(0.5));
+        let label = Text { size: 11.5, weight: 600, ..Text::label(at, pin.label, pin_color(pin.is_fault)) };
+        labels.extend(direction.filter(|_| !pin.label.is_empty()).map(|(_, dx, dy)| (label, (-dy, dx))));
     }
-    for label in labels.iter().filter(|label| !label.text.is_empty()) {
-        placer.place_near(&mut list.over, PIN_RADIUS + 3.0, label);
-    }
+    labels.iter().for_each(|(label, normal)| place_beside(placer, &mut list.over, label, *normal));
 }
 
-/// Draws the outline of a node that is gone, where it was.
-fn draw_removed(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: NodeId) {
-    let Some(sprite) = scene.sprite(id) else { return };
-    // Another node may have taken its place.
-    if scene.shapes().any(|(_, _, other)| scene.body(other).overlaps(&scene.body(sprite))) {
-        return;
-    }
-    let radius = scene.radius(sprite);
-    layer.circle(sprite.at, radius, None, Some(Pen::new(ColorRole::Muted, 1.25).dash(Dash::Dashed)));
+/// Places the label of a pin beside its arrow, whose normal is given, so that the arrow does not cross it.
+fn place_beside(placer: &mut TextPlacer, layer: &mut Layer, label: &Text, (nx, ny): (f32, f32)) {
+    let BoundingBox { min, max } = label.bounds();
+    let reach = PIN_RADIUS + 3.0 + (nx.abs() * (max.x - min.x) + ny.abs() * (max.y - min.y)) * 0.5;
+    let moved = |(side, along): (f32, f32)| {
+        let at = label.at.offset(nx, ny, side * reach).offset(ny, -nx, along);
+        Text { at: at.offset(0.0, label.size * 0.3, 1.0), ..label.clone() }
+    };
+    let places = [0.0, 24.0, -24.0].into_iter().flat_map(|along| [(1.0, along), (-1.0, along)]);
+    let _ =
+        places.map(moved).any(|text| placer.place(layer, text)) || placer.place_near(layer, PIN_RADIUS + 3.0, label);
+}
+
+/// Draws the outline of a node that is gone. Returns whether its place is still free.
+fn draw_removed(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: NodeId) -> bool {
+    let is_free =
+        |sprite: &&Sprite| scene.shapes().all(|(_, _, other)| !scene.body(other).overlaps(&scene.body(sprite)));
+    let Some(sprite) = scene.sprite(id).filter(is_free) else { return false };
+    let (radius, BoundingBox { min, max }) = (scene.radius(sprite), scene.body(sprite));
+    layer.circle(
+        sprite.at,
+        radius,
+        Some(ColorRole::DownFill),
+        Some(Pen::new(ColorRole::Muted, 1.25).dash(Dash::Dashed)),
+    );
     layer.cross(sprite.at, radius * 0.35, Pen::new(ColorRole::Muted, 1.5));
-    placer.place_near(layer, radius + 2.0, &Text::label(sprite.at, scene.world.name(id), ColorRole::Muted));
+    placer.reserve(min, max);
+    let name = Text { size: 11.5, ..Text::label(sprite.at, scene.world.name(id), ColorRole::Muted) };
+    let below = Text { at: sprite.at.offset(0.0, radius + 14.0, 1.0), ..name.clone() };
+    let _ = placer.place(layer, below) || placer.place_near(layer, radius + 2.0, &name);
+    true
 }
 
 /// Draws a timer that runs down at a node's top right corner, with its name.

@@ -18,7 +18,7 @@ use std::rc::Rc;
 
 use crate::model::{Node, World};
 use crate::scenario::{self, Document};
-use crate::sim::{NodeId, SortedMap};
+use crate::sim::{CompactSort, NodeId, SortedMap};
 
 use super::geometry::{Point, bezier, bounding_box, clamp, segment_distance};
 use super::glyph;
@@ -145,6 +145,9 @@ const MAX_ROUTED_NODES: usize = 150;
 const COLUMN_GAP: f32 = 190.0;
 const SUBCOLUMN_GAP: f32 = 66.0;
 
+/// The number in the slot of a departed node.
+const DEPARTED: u32 = u32::MAX;
+
 /// The distance from the headings to the topmost nodes.
 pub(super) const HEADING_OFFSET: f32 = 58.0;
 
@@ -210,6 +213,10 @@ impl Layout {
     /// Returns the position of a current or removed node, in world units.
     pub fn position(&self, id: NodeId) -> Option<Point> {
         self.positions.get(id.0 as usize).copied().flatten()
+    }
+    /// Returns a node ID above all that have a position.
+    pub(super) fn id_limit(&self) -> u32 {
+        self.positions.iter().rposition(Option::is_some).map_or(0, |last| last as u32 + 1)
     }
     pub fn headings(&self) -> &[Heading] {
         &self.headings
@@ -319,6 +326,7 @@ impl Layout {
         } else if self.focus.respaces && !matches!(plan.layout, LayoutKind::Force | LayoutKind::Map) {
             self.columns.clear();
             self.slots.clear();
+            self.positions.clear();
         }
         self.collect_groups(plan, world);
         self.assign_slots(plan, world);
@@ -343,7 +351,8 @@ impl Layout {
         self.group_titles = groups.map(|template| (template, focus::group_title(plan, world, template))).collect();
         for &template in self.focus.stacked.iter().filter(|template| !self.focus.hides(**template)) {
             if let members @ [first, _, ..] = world.members(template as usize) {
-                members.iter().for_each(|id| self.anchors.insert(*id, *first));
+                let departed = self.focus.departed.iter().filter(|(_, group)| *group == template).map(|(id, _)| id);
+                members.iter().chain(departed).for_each(|id| self.anchors.insert(*id, *first));
             }
         }
     }
@@ -354,7 +363,10 @@ impl Layout {
         if is_first_layout && plan.layout != LayoutKind::Map {
             self.create_initial_slots(plan, world);
         }
-        let mut unassigned = Vec::new();
+        // Each with its template, and its node unless it has departed.
+        let mut unassigned: Vec<_> = self.focus.vacancies().map(|(id, template)| (id, template, None)).collect();
+        let end = self.focus.departed.iter().map(|(id, _)| id.0 as usize + 1).fold(self.slots.len(), usize::max);
+        self.slots.resize(end, None);
         for (id, node) in world.nodes() {
             if self.slots.len() <= id.0 as usize {
                 self.slots.resize(id.0 as usize + 1, None);
@@ -369,16 +381,16 @@ impl Layout {
             // On another branch, the same ID may belong to a different node.
             let seat = self.focus.seat(node);
             if !current.is_some_and(|slot| slot.template == Some(node.template) && slot.number == Some(seat)) {
-                unassigned.push((id, node));
+                unassigned.push((id, node.template, Some(node)));
             }
         }
         // The search for an unused slot resumes where the last one for the same column and template ended.
         let mut search_start: SortedMap<(usize, u32), usize> = SortedMap::new();
-        for (id, node) in unassigned {
-            let template = node.template;
-            let seat = self.focus.seat(node);
+        unassigned.compact_sort_by_key(|(id, ..)| id.0);
+        for (id, template, node) in unassigned {
+            let seat = node.map_or(DEPARTED, |node| self.focus.seat(node));
             let column = match plan.layout {
-                LayoutKind::Map => self.zone_column(self.focus.zone(world, node)),
+                LayoutKind::Map => self.zone_column(node.and_then(|node| self.focus.zone(world, node))),
                 _ => self.column_of(plan, world, template),
             };
             let start = search_start.or_default((column, template));
@@ -415,8 +427,8 @@ impl Layout {
     /// Creates the initial slots, in the order of the plan.
     fn create_initial_slots(&mut self, plan: &Plan, world: &World) {
         let mut counts: SortedMap<u32, usize> = SortedMap::new();
-        for (_, node) in world.nodes() {
-            *counts.or_default(node.template) += 1;
+        for (_, template) in world.nodes().map(|(id, node)| (id, node.template)).chain(self.focus.vacancies()) {
+            *counts.or_default(template) += 1;
         }
         counts.retain(|template, count| {
             *count = self.focus.slot_count(*template, *count);
@@ -492,8 +504,9 @@ impl Layout {
         };
         self.bounds = None;
         let in_lanes = self.layout_lanes(world, aspect);
+        let is_single = |column: &Column| column.slots.iter().filter(|slot| slot.number != Some(DEPARTED)).count() <= 1;
         // A stack's label would repeat its heading, and so would the names of a step's single nodes.
-        let are_single = self.focus.respaces && self.columns.iter().all(|column| column.slots.len() <= 1);
+        let are_single = self.focus.respaces && self.columns.iter().all(is_single);
         if !plan.positions.is_empty() || !self.focus.stacked.is_empty() || are_single || self.has_lanes() {
             self.headings.clear();
         }
@@ -519,6 +532,14 @@ impl Layout {
                 }
                 (None, None, None) => positions(column as usize, slot as usize),
             };
+            self.positions[id.0 as usize] = Some(position);
+            self.extend_bounds(position);
+        }
+        for (id, _) in self.focus.departed.clone() {
+            let Some((column, slot)) = self.slots[id.0 as usize] else { continue };
+            let stack = self.anchors.get(&id).and_then(|first| self.position(*first));
+            let position = stack.unwrap_or_else(|| positions(column as usize, slot as usize));
+            self.positions.resize(self.positions.len().max(id.0 as usize + 1), None);
             self.positions[id.0 as usize] = Some(position);
             self.extend_bounds(position);
         }

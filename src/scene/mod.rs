@@ -64,7 +64,9 @@ pub use layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};
 pub use layout::{Aspect, Heading, Layout, LayoutKind, MapArea, Plan, PlanGroup};
 pub(crate) use layout::{CardGroups, Focus, Stacking, region_of};
 pub(crate) use messages::{is_reply, progress};
-pub(crate) use narration::{Followed, Footer, MIN_DOT_SECONDS, Narration, Pin, Stream, reading_seconds};
+pub(crate) use narration::{
+    Followed, Footer, Goal, KeyEntry, MIN_DOT_SECONDS, Narration, Pin, Readout, Stream, reading_seconds,
+};
 pub(crate) use placer::TextPlacer;
 pub(crate) use text::{abbreviate, bold_factor, node_label};
 pub use text::{shorten, text_width};

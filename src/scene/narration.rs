@@ -84,10 +84,35 @@ pub(crate) struct Footer<'a> {
     pub height: f32,
     /// The latest captions, oldest first, each with its number and whether it reports a fault.
     pub captions: Vec<(Option<usize>, &'a str, bool)>,
-    /// The labels and values of a result, which replace the captions.
-    pub readouts: Vec<(String, String)>,
+    /// The values of a result. They leave room for the last caption only.
+    pub readouts: Vec<Readout>,
+    /// The names of the messages that have no labels.
+    pub key: Vec<KeyEntry<'a>>,
     /// The parts of a request's time so far, in order, with their shares of the whole and their colors.
     pub path: Vec<(f32, ColorRole)>,
     /// The legend of those parts.
     pub totals: Vec<(String, ColorRole)>,
+}
+
+/// A measured value of a result.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Readout {
+    pub label: String,
+    /// The same text as in the result's sentence.
+    pub value: String,
+    pub goal: Option<Goal>,
+}
+
+/// What a challenge requires of a value.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Goal {
+    /// For example, `< 5%`.
+    pub target: String,
+    pub is_met: bool,
+}
+
+pub(crate) struct KeyEntry<'a> {
+    pub name: &'a str,
+    pub color: ColorRole,
+    pub is_reply: bool,
 }

@@ -27,6 +27,15 @@ pub(crate) enum Place {
     Link(NodeId, NodeId),
 }
 
+impl Place {
+    pub fn ends(self) -> [NodeId; 2] {
+        match self {
+            Place::Node(node) => [node, node],
+            Place::Hop(from, to) | Place::Link(from, to) => [from, to],
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Caption {
     pub at: Time,
@@ -55,6 +64,8 @@ enum Rank {
     Subject,
     Loss,
     Declared,
+    /// The most important of the messages.
+    Message,
     Cause,
     Sentence,
 }
@@ -246,8 +257,14 @@ impl Writer<'_> {
                 && (other.to == hop.to || other.message == hop.message)
                 && other.ended.is_some_and(|end| end <= hop.sent)
         };
-        if together.len() == 1 && hop.message.form() == MessageRole::Request && all.iter().any(is_repeat) {
-            let text = tr!("{from} → {to}: {} again", quoted(label));
+        if hop.is_retry
+            || together.len() == 1 && hop.message.form() == MessageRole::Request && all.iter().any(is_repeat)
+        {
+            let text = if hop.is_retry {
+                format!("{from} → {to}: {label}")
+            } else {
+                tr!("{from} → {to}: {} again", quoted(label))
+            };
             self.push(hop.sent, text, place, false, Rank::Wait, "repeated").places[0].1.clone_from(label);
             return;
         }
@@ -303,6 +320,10 @@ impl Writer<'_> {
         // The last event is the outcome.
         let last = self.candidates.iter_mut().rfind(|candidate| candidate.rank == Rank::Subject);
         last.into_iter().for_each(|candidate| candidate.rank = Rank::Declared);
+        // The picture shows at least one message.
+        let is_message = |candidate: &&mut Candidate| matches!(candidate.caption.places[0].0, Place::Hop(..));
+        let message = self.candidates.iter_mut().filter(is_message).rev().max_by_key(|candidate| candidate.rank);
+        message.into_iter().for_each(|candidate| candidate.rank = candidate.rank.max(Rank::Message));
         let mut order: Vec<usize> = (0..self.candidates.len()).collect();
         order.compact_sort_by_key(|index| Rank::Sentence as u32 - self.candidates[*index].rank as u32);
         let mut chosen: Vec<usize> = Vec::new();
@@ -328,8 +349,8 @@ impl Writer<'_> {
         }
         // Within one microsecond, a cause precedes the message that it sends.
         let is_hop = |index: &usize| {
-            matches!(self.candidates[*index].rank, Rank::Hop | Rank::FirstHop)
-                && !matches!(self.candidates[*index].caption.places[0].0, Place::Node(_))
+            let caption = &self.candidates[*index].caption;
+            !caption.is_fault && matches!(caption.places[0].0, Place::Hop(..))
         };
         chosen.compact_sort();
         chosen.compact_sort_by_key(|index| self.candidates[*index].caption.at.0 * 2 + u64::from(is_hop(index)));

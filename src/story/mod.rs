@@ -8,6 +8,7 @@
 //! Recording    hops, timers and incidents, joined into threads
 //! selection    the hops to follow, within a budget of playback time
 //! captions     the few events that are numbered
+//! traffic      the key to the messages that are not followed
 //! timing       the Pace
 //! ```
 
@@ -17,14 +18,16 @@ mod planner;
 mod recording;
 mod selection;
 mod timing;
+mod traffic;
 
-use crate::sim::{NodeId, Time};
+use crate::sim::{CompactSort, NodeId, Time};
 use crate::timeline::{TimedAction, Timeline};
 
 pub(crate) use captions::{Caption, Place};
 pub(crate) use pace::Pace;
 pub(crate) use planner::{Brief, Goal, Planner, RequestPick};
 pub(crate) use recording::{Hop, Spent, Wait};
+pub(crate) use traffic::Traffic;
 
 #[derive(Debug)]
 pub(crate) struct Story {
@@ -48,6 +51,8 @@ pub(crate) struct Story {
     pub changes: Vec<(Time, NodeId)>,
     /// Where the time of a followed request went: its start, and the end of each part.
     pub path: Option<(Time, Vec<(Spent, Time)>)>,
+    /// The most frequent kinds of message that are not followed.
+    pub traffic: Vec<Traffic>,
     /// The actions of the run that it covers.
     pub actions: Vec<TimedAction>,
 }
@@ -64,6 +69,15 @@ impl Story {
     /// Returns the numbered events that led to the end.
     pub fn evidence(&self) -> impl Iterator<Item = &Caption> {
         self.captions.iter().filter(|caption| caption.number.is_some())
+    }
+
+    /// Returns the nodes of the evidence and of the followed messages.
+    pub fn nodes(&self) -> Vec<NodeId> {
+        let ends = self.evidence().flat_map(|caption| &caption.places).flat_map(|(place, _)| place.ends());
+        let mut nodes: Vec<NodeId> = ends.chain(self.hops.iter().flat_map(|hop| [hop.from, hop.to])).collect();
+        nodes.compact_sort();
+        nodes.dedup();
+        nodes
     }
 
     /// Returns the time to show at a point of playback if motion is reduced: a followed message stands halfway.

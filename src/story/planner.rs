@@ -4,12 +4,12 @@ use crate::model::names::Vocabulary;
 use crate::model::state::{Scope, Subject, message_label};
 use crate::model::{Record, RecordKind, World};
 use crate::scenario::{ConditionWatcher, Experiment, LessonStep, SimAction, StoryCaption};
-use crate::sim::{Micros, NodeId, RecordId, SortedMap, Time};
+use crate::sim::{Micros, NodeId, Payload, RecordId, SortedMap, Time};
 use crate::timeline::{BranchId, ScriptRunner, Timeline};
 
 use super::recording::{Incident, IncidentKind, Recording};
 use super::selection::Selection;
-use super::{Story, captions, timing};
+use super::{Story, captions, timing, traffic};
 
 /// A passage of a run without an end lasts at least this long at the base speed, in seconds.
 const PASSAGE_SECONDS: f64 = 3.0;
@@ -280,7 +280,9 @@ impl Planner {
             };
             return recording.incidents.iter().find(is_counted).map_or(end, |violation| violation.at.min(end));
         };
-        let found = if searches_hold(step) { self.hold.map(|(at, _)| at) } else { Some(self.from) };
+        // The last followed message is known only after the selection.
+        let found =
+            if searches_hold(step) { self.hold.map(|(at, _)| at) } else { (!rule.followed).then_some(self.from) };
         found.map_or(end, |at| end.min(at + rule.wait.unwrap_or_default()))
     }
 
@@ -292,7 +294,7 @@ impl Planner {
         let experiment = self.timeline.run().experiment().filter(|_| result_time.is_some());
         let step = experiment.filter(|experiment| !experiment.is_off_script()).map(Experiment::step);
         let to = result_time.unwrap_or(self.to);
-        let hold = result_time.map(|end| step.map_or(end, |step| self.hold_time(step, &recording, end)));
+        let mut hold = result_time.map(|end| step.map_or(end, |step| self.hold_time(step, &recording, end)));
         let mut selection = Selection::new(&recording, world, &self.brief, self.from..to);
         let mut request = None;
         match self.brief.goal {
@@ -306,12 +308,21 @@ impl Planner {
         }
         let (followed, interval, is_crowded) = selection.into_parts();
         for hop in &followed {
+            // A call has no content that would distinguish it from its retry.
+            let is_call = recording.hops[*hop].message.name() == "Request";
+            let attempt = if is_call { recording.attempt_number(*hop, world) } else { 1 };
             let hop = &mut recording.hops[*hop];
             let label = match hop.label.is_empty() {
                 true => message_label(world, [hop.from, hop.to], &hop.message),
                 false => std::mem::take(&mut hop.label),
             };
-            hop.label = world.expand_names(&label);
+            hop.is_retry = attempt > 1;
+            let label = world.expand_names(&label);
+            hop.label = if hop.is_retry { tr!("{label}, attempt {attempt}") } else { label };
+        }
+        let rule = step.and_then(|step| step.story.as_ref()?.hold.as_ref()).filter(|rule| rule.followed);
+        if let Some((rule, last)) = rule.zip(followed.iter().map(|hop| recording.hops[*hop].handled).max()) {
+            hold = hold.map(|end| end.min(last + rule.wait.unwrap_or_default()).max(self.from));
         }
         let mut story = Story {
             prologue: followed.first().map_or(interval.start, |hop| recording.hops[*hop].sent.min(interval.start)),
@@ -325,9 +336,13 @@ impl Planner {
             captions: Vec::new(),
             changes: Vec::new(),
             path: request.map(|thread| recording.critical_path(thread)),
+            traffic: Vec::new(),
             actions: self.timeline.actions().to_vec(),
         };
         captions::add(&mut story, &recording, world, &self.brief, step, (request, is_crowded));
+        if story.hold.is_some() {
+            story.traffic = traffic::key(&story, &recording, world, &self.brief);
+        }
         story.pace = timing::pace(&story, &self.brief, is_crowded);
         Some(story)
     }

@@ -39,6 +39,8 @@ pub(crate) struct Hop {
     pub handled: Time,
     pub waited: Micros,
     pub lost: Option<DropReason>,
+    /// Whether it is a followed call that repeats an earlier one.
+    pub(super) is_retry: bool,
     pub(super) thread: usize,
     /// The hop that caused it.
     pub(super) parent: Option<usize>,
@@ -235,6 +237,23 @@ impl Recording {
         self.note_incident(record, scope);
     }
 
+    /// Returns which attempt of its sender a call is, from 1. A further one follows a timeout or a refusal.
+    pub fn attempt_number(&self, index: usize, world: &World) -> usize {
+        let hop = &self.hops[index];
+        let is_again = |hop: &Hop| {
+            hop.timer.is_some_and(|timer| self.timers[timer].is_continuation)
+                || hop.parent.is_some_and(|parent| self.hops[parent].message.form() == MessageRole::Refuse)
+        };
+        let is_same_call = |other: &&Hop| {
+            (other.from, other.message.name()) == (hop.from, hop.message.name())
+                && world.group_index(other.to) == world.group_index(hop.to)
+        };
+        let up_to_it =
+            self.threads[hop.thread].hops.iter().filter(|other| **other <= index).map(|other| &self.hops[*other]);
+        let calls: Vec<&Hop> = up_to_it.filter(is_same_call).collect();
+        1 + calls.iter().skip(1).rev().take_while(|call| is_again(call)).count()
+    }
+
     fn start_thread(&mut self, origin: NodeId, start: Time, timer: Option<&'static str>) -> Position {
         self.threads.push(Thread { origin, start, hops: Vec::new(), timer, completion: None, active_at: start });
         Position { thread: self.threads.len() as u32 - 1, hop: NONE, timer: NONE, leg: NONE }
@@ -271,6 +290,7 @@ impl Recording {
             handled: sent,
             waited: Micros::ZERO,
             lost: None,
+            is_retry: false,
             thread: position.thread as usize,
             parent: index(position.hop),
             timer: index(position.timer),

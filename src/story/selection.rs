@@ -213,9 +213,17 @@ impl<'a> Selection<'a> {
             RequestChoice::Slowest => candidates.last(),
             RequestChoice::Failed => {
                 let has_failed = |index: &&usize| threads[**index].completion.is_some_and(|end| end.is_failure);
+                let faults = self
+                    .recording
+                    .incidents
+                    .iter()
+                    .filter(|incident| incident.is_fault && incident.kind == IncidentKind::Declared);
+                let blamed: Vec<usize> =
+                    faults.filter_map(|fault| Some(self.recording.locate(fault.record)?.0)).collect();
                 candidates
                     .iter()
                     .find(has_failed)
+                    .or_else(|| candidates.iter().find(|index| blamed.contains(index)))
                     .or_else(|| candidates.iter().find(|index| self.has_trouble(&threads[**index])))
             }
         };

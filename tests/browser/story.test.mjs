@@ -13,13 +13,13 @@ test("a result is held at its evidence, and can be watched again", async (t) => 
   const page = await stage.open(t, "#1~cache.step~3.end", { firstVisit: true });
   await button(page, "Let it expire").click();
   await button(page, "Skip to the result").click();
-  await page.getByText("held at the evidence").waitFor();
+  await page.getByText(/(held at|rewound to) the evidence/).waitFor();
   const held = await clock(page);
   await page.getByRole("list", { name: "What led here" }).getByText("The copy has expired").waitFor();
   await button(page, "↺ Watch it again").click();
   await page.getByText(/slowed \d+×/).waitFor();
   assert((await clock(page)) < held);
-  await page.getByText("held at the evidence").waitFor({ timeout: 60_000 });
+  await page.getByText(/(held at|rewound to) the evidence/).waitFor({ timeout: 60_000 });
   assert.equal(await clock(page), held);
   assert.deepEqual(await wrong(page), []);
 });

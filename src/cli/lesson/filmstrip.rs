@@ -33,19 +33,25 @@ fn with_clock(film: &mut Film, (width, height): (f32, f32), seconds: Option<f64>
     );
     let watched = seconds.map(|seconds| format!("after {seconds:.2} s")).unwrap_or_default();
     for (x, anchor, text) in [(6.0, Anchor::Start, clock), (width - 6.0, Anchor::End, watched)] {
-        let at = Point::new(x, height + 14.0);
-        picture.over.texts.push(Text {
-            at,
-            text,
-            size: 13.0,
-            weight: 400,
-            ink: ColorRole::Muted,
-            alpha: 255,
-            anchor,
-            halo: true,
-        });
+        picture.over.texts.push(note(Point::new(x, height + 14.0), text, anchor));
     }
     picture
+}
+
+/// Lists the numbered events from a height on, as the app does beside the canvas. Returns the height below them.
+fn add_events(film: &Film, top: f32, picture: &mut DisplayList) -> f32 {
+    const PITCH: f32 = 17.0;
+    let mut y = top;
+    for event in film.player.result_story().into_iter().flat_map(|story| story.evidence()) {
+        y += PITCH;
+        let text = format!("{}  {}", event.number.unwrap_or_default(), event.text);
+        picture.over.texts.push(note(Point::new(6.0, y - 4.0), text, Anchor::Start));
+    }
+    y
+}
+
+fn note(at: Point, text: String, anchor: Anchor) -> Text {
+    Text { at, text, size: 13.0, weight: 400, ink: ColorRole::Muted, alpha: 255, anchor, halo: true }
 }
 
 /// Writes `NAME-STEP-SHEET.png` with a frame for every `interval` of playback, and `NAME-STEP-result.png`. Returns a
@@ -99,8 +105,9 @@ pub fn write(
             &sheet(page, columns).ok_or_else(|| CliError::new("--size: the sheet is too large"))?,
         )?;
     }
-    let result = with_clock(&mut film, size, None);
-    save("result".to_owned(), &Rasterizer::new(frame_size, 1.0, Theme::Light)?.paint(&result))?;
+    let mut result = with_clock(&mut film, size, None);
+    let result_size = (size.0, add_events(&film, frame_size.1, &mut result));
+    save("result".to_owned(), &Rasterizer::new(result_size, 1.0, Theme::Light)?.paint(&result))?;
     lines.extend(film.sightings.iter().map(|sighting| format!("{:5.2} s  {}", sighting.seconds, sighting.text)));
     Ok(lines)
 }

@@ -2,7 +2,7 @@
 //! events. A system supplies this content, and generic code lays it out.
 
 use crate::model::{Event, Message};
-use crate::sim::NodeId;
+use crate::sim::{ItemId, NodeId, Payload};
 
 use super::{Bar, Bubble, Chip, Hue, Label, Panel, Row, Scope, Widget};
 
@@ -36,6 +36,8 @@ pub(crate) struct Card {
     pub hue: Hue,
     /// A card without room for all lines drops the first bubbles, and otherwise the last lines.
     pub lines: Vec<CardLine>,
+    /// The item that each bubble shows, if it is known.
+    pub items: Vec<Option<ItemId>>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -51,7 +53,19 @@ pub(crate) enum CardLine {
 
 impl Card {
     pub fn new(node: NodeId) -> Card {
-        Card { node, headline: String::new(), note: String::new(), hue: Hue::Plain, lines: Vec::new() }
+        Card {
+            node,
+            headline: String::new(),
+            note: String::new(),
+            hue: Hue::Plain,
+            lines: Vec::new(),
+            items: Vec::new(),
+        }
+    }
+
+    /// Returns the line that shows what a message carries.
+    pub fn line_of(&self, message: &Message) -> Option<usize> {
+        self.items.iter().position(|item| item.is_some_and(|item| message.carries(item)))
     }
 
     pub fn headline(self, headline: impl Into<String>) -> Card {
@@ -68,7 +82,7 @@ impl Card {
     }
 
     /// Returns the card for a row of a panel, if the row is about a node.
-    fn of_row(label: &Label, lines: Vec<CardLine>) -> Option<Card> {
+    pub fn of_row(label: &Label, lines: Vec<CardLine>) -> Option<Card> {
         // The canvas shows faults by itself.
         let note = if label.down { "" } else { &label.note };
         Some(Card { lines, ..Card::new(label.node?).note(note, label.hue) })

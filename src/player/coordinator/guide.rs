@@ -332,6 +332,6 @@ impl Player {
         if screen.is_some() && self.timeline.run().experiment().is_some_and(is_planned) {
             self.announcer.skip_violations(&self.timeline);
         }
-        self.viewport.set_focus(Focus { hidden, stacked, respaces });
+        self.viewport.set_focus(Focus { hidden, stacked, respaces, ..Focus::default() });
     }
 }

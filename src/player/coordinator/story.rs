@@ -144,6 +144,7 @@ impl Player {
         let step = self.guided_step().filter(|_| self.is_guided());
         let cards = step.and_then(|step| step.story.as_ref()?.cards.clone());
         let has_captions = step.is_some_and(|step| step.result.is_some());
+        self.viewport.set_featured(self.experiment_story().map(|story| story.nodes()).unwrap_or_default());
         self.viewport.set_story(cards, has_captions, self.narrator.request.is_some(), &self.timeline);
     }
 
@@ -212,7 +213,9 @@ impl Player {
         const WINDOW_SECONDS: f64 = 0.5;
         const MIN_FACTOR: f64 = 1.5;
         if self.is_held() {
-            return Some(tr!("held at the evidence"));
+            let is_earlier =
+                self.narrator.review.as_ref().is_some_and(|review| review.timeline.now() < self.timeline.now());
+            return Some(if is_earlier { tr!("rewound to the evidence") } else { tr!("held at the evidence") });
         }
         let story = self.shown_story().filter(|_| self.is_in_motion())?;
         let now = self.shown_timeline().now();

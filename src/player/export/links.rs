@@ -29,7 +29,8 @@ pub fn display_state(
         digest: Some(timeline.run().digest()),
         // Without a speed, a step and an embed follow their story.
         speed: Some(playback.speed()).filter(|speed| {
-            !playback.is_automatic() && (*speed != document.speed || timeline.step_of_lesson().is_some())
+            playback.is_chosen()
+                || !playback.is_automatic() && (*speed != document.speed || timeline.step_of_lesson().is_some())
         }),
         selection,
         views: views.open().iter().chain(state).map(|kind| kind.name().to_owned()).collect(),

@@ -192,7 +192,7 @@ impl Viewport {
         self.layout.set_focus(if self.focus == Focus::default() {
             self.stacking.focus(world)
         } else {
-            self.focus.clone()
+            Focus { departed: self.departed(world), ..self.focus.clone() }
         });
         self.update_drawn_groups();
         self.view.insets.bottom = self.staging.covered + self.footer_height();
@@ -447,7 +447,7 @@ impl Viewport {
     /// [`Viewport::sync`] on.
     #[cfg(not(target_arch = "wasm32"))]
     pub fn focus(&mut self, hidden: Vec<u32>, stacked: Vec<u32>) {
-        self.set_focus(Focus { hidden, stacked, respaces: false });
+        self.set_focus(Focus { hidden, stacked, ..Focus::default() });
     }
 
     /// Changes which groups the layout hides and stacks, and whether it respaces.

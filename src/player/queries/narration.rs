@@ -3,8 +3,8 @@
 use crate::model::state::{Hue, format_duration, message_hue};
 use crate::model::{MessageRole, World};
 use crate::scene::{
-    ColorRole, FAMILIES, Followed, Footer, Layout, MIN_DOT_SECONDS, Narration, Pin, Stream, is_reply, progress,
-    reading_seconds,
+    ColorRole, FAMILIES, Followed, Footer, KeyEntry, Layout, MIN_DOT_SECONDS, Narration, Pin, Stream, is_reply,
+    progress, reading_seconds,
 };
 use crate::sim::{CompactSort, Micros, NodeId, SortedMap, Time};
 use crate::story::{Caption, Hop, Pace, Place, Spent, Story};
@@ -75,6 +75,11 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
         narration.footer.captions.extend(last.map(|caption| (caption.number, &*caption.text, caption.is_fault)));
         return narration;
     }
+    narration.footer.key.extend(story.traffic.iter().map(|traffic| KeyEntry {
+        name: &traffic.name,
+        color: traffic.hue.map_or(ColorRole::Family(traffic.family), ColorRole::from_hue),
+        is_reply: traffic.is_reply,
+    }));
     // At the very time of its send, a message may be yet to leave.
     let has_left = |hop: &Hop| world.flight(hop.record).is_some() || hop.ended.is_some_and(|end| end <= now);
     let present = story.hops.iter().filter(|hop| hop.sent <= now && now < hop.handled && has_left(hop));

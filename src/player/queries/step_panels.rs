@@ -11,8 +11,8 @@ use super::state_view;
 
 /// The ID of a chart as a panel. A step names it by its title.
 const CHART_PANEL: &str = "chart";
-/// The colors of a chart's lines, in the order of those in the other charts.
-const LINE_HUES: [Hue; 5] = [Hue::Series(0), Hue::Bad, Hue::Series(2), Hue::Series(3), Hue::Series(1)];
+/// The colors of a chart's lines. None is that of a fault, because a line may show goodput.
+const LINE_HUES: [Hue; 5] = [Hue::Series(0), Hue::Series(3), Hue::Series(2), Hue::Series(1), Hue::Series(4)];
 
 pub struct StepPanels<'a> {
     pub timeline: &'a Timeline,

@@ -23,6 +23,30 @@ pub(crate) fn evaluate(expression: &str, value_of: &dyn Fn(&str) -> Option<f64>)
     if parser.rest.trim().is_empty() { Ok(value) } else { Err(parser.expected("an operator")) }
 }
 
+/// Splits a valid expression into the parts that must all be true.
+pub(crate) fn conjuncts(expression: &str) -> Vec<&str> {
+    let (mut parser, mut parts) = (Parser { rest: expression, value_of: &|_| Some(0.0) }, Vec::new());
+    loop {
+        let start = parser.rest;
+        let is_valid = parser.binary(COMPARISON_LEVEL, 0).is_ok();
+        parts.push(start[..start.len() - parser.rest.len()].trim());
+        if !is_valid || !parser.accept("and") {
+            return if parser.rest.trim().is_empty() { parts } else { vec![expression.trim()] };
+        }
+    }
+}
+
+/// Splits an expression that is one comparison into its left side, its operator and its right side.
+pub(crate) fn comparison(expression: &str) -> Option<(&str, &'static str, &str)> {
+    let mut parser = Parser { rest: expression, value_of: &|_| Some(0.0) };
+    parser.binary(COMPARISON_LEVEL + 1, 0).ok()?;
+    let left = &expression[..expression.len() - parser.rest.len()];
+    let operator = LEVELS[COMPARISON_LEVEL].iter().find(|operator| parser.accept(operator))?;
+    let right = parser.rest;
+    parser.binary(COMPARISON_LEVEL + 1, 0).ok()?;
+    parser.rest.trim().is_empty().then_some((left.trim(), *operator, right.trim()))
+}
+
 struct Parser<'a> {
     rest: &'a str,
     value_of: &'a dyn Fn(&str) -> Option<f64>,
@@ -125,6 +149,14 @@ mod tests {
         assert_eq!(value("(1 + 2) * 3"), Ok(9.0));
         assert_eq!(value("1 or 0 and 0"), Ok(1.0));
         assert_eq!(value("not errors > 9 and not (errors == 4 or errors != 5)"), Ok(1.0));
+    }
+
+    #[test]
+    fn a_goal_splits_only_where_every_part_is_required() {
+        assert_eq!(conjuncts("a < 5% and (b or c) and android >= 2s"), ["a < 5%", "(b or c)", "android >= 2s"]);
+        assert_eq!(conjuncts("a and b or c"), ["a and b or c"]);
+        assert_eq!(comparison("a - b <= 4"), Some(("a - b", "<=", "4")));
+        assert_eq!(comparison("a < 1 or b"), None);
     }
 
     #[test]

@@ -62,7 +62,7 @@ crate::choice! {
         Typical = "typical",
         /// The one with the highest latency.
         Slowest = "slowest",
-        /// The first that fails, or of which a message is lost or refused.
+        /// The first that fails. Otherwise the first with a caption about a fault, or with a lost or refused message.
         Failed = "failed",
     }
 }
@@ -70,7 +70,7 @@ crate::choice! {
 keyword_schema!(RequestChoice);
 
 schema! {
-    /// A moment between the action and the result. With neither `when` nor `peak`, it counts from the action.
+    /// A moment between the action and the result. Without `when`, `peak` or `followed`, it counts from the action.
     #[derive(Clone, Debug, Default, PartialEq)]
     #[non_exhaustive]
     pub struct HoldRule {
@@ -78,6 +78,8 @@ schema! {
         pub when: Option<Condition> [silent],
         /// The time at which a node of this name or group has the most messages queued or in service.
         pub peak: Option<String> [silent],
+        /// Whether it is the arrival of the last followed message.
+        pub followed: bool [silent],
         /// A further delay.
         pub wait: Option<Micros> [silent],
     }

@@ -34,9 +34,14 @@ pub(crate) struct Outcome {
 }
 
 impl Outcome {
-    #[cfg(not(target_arch = "wasm32"))]
     pub fn satisfies(&self, expression: &str) -> bool {
         is_true(evaluate_with(expression, &self.values))
+    }
+
+    /// Returns a value by its name, or else the number that an expression gives.
+    pub fn quantity(&self, expression: &str) -> Quantity {
+        let named = self.values.iter().find(|(name, _)| name == expression).map(|(_, quantity)| quantity.clone());
+        named.unwrap_or_else(|| Quantity::Number(evaluate_with(expression, &self.values), ValueUnit::Number))
     }
 
     #[cfg(not(target_arch = "wasm32"))]

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use crate::model::{Node, World};
 use crate::scenario::{Document, Group};
-use crate::sim::{CompactSort, SortedMap};
+use crate::sim::{CompactSort, NodeId, SortedMap};
 
 use super::{COLUMN_GAP, Plan, PlanGroup};
 
@@ -17,6 +17,8 @@ pub(crate) struct Focus {
     pub stacked: Vec<u32>,
     /// Whether tiers, rings and grids are spaced anew when a node is added or removed. A free slot looks lopsided.
     pub respaces: bool,
+    /// The removed nodes that keep a place although the layout respaces, with their templates. A story points at them.
+    pub departed: Vec<(NodeId, u32)>,
 }
 
 /// A design stacks a group with more replicas than this, and all groups once it has more nodes than that.
@@ -61,6 +63,11 @@ impl Focus {
             () if self.stacks(template) => members.min(1),
             () => members,
         }
+    }
+
+    /// Returns the departed nodes that have a slot of their own.
+    pub(in crate::scene) fn vacancies(&self) -> impl Iterator<Item = (NodeId, u32)> {
+        self.departed.iter().copied().filter(|(_, template)| !self.hides(*template) && !self.stacks(*template))
     }
 
     /// Returns the number of a node's slot within its group.

@@ -78,6 +78,10 @@ impl Layout {
                 has_peers,
             });
         }
+        for (id, _) in self.focus.vacancies() {
+            let name_width = text_width(world.name(id), 1.0);
+            footprints.extend(self.position(id).map(|at| Footprint { name_width, ..Footprint::nameless(at) }));
+        }
         // Dragging one node onto another must not shrink them all.
         let min_distance = if plan.at.is_empty() && plan.positions.is_empty() { 0.0 } else { MIN_DISTANCE };
         for (index, a) in footprints.iter().enumerate() {

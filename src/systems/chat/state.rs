@@ -16,23 +16,41 @@ use super::sender::Sender;
 
 pub(super) const VIEW: StateView = StateView { panels, badge, subjects: &[super::subject::PHONES], ..StateView::NONE };
 
-pub(super) fn panels(scope: &Scope) -> Vec<Panel> {
+/// A client's screen, with the message that each bubble shows.
+pub(super) type Phone = (ChatScreen, Vec<Option<ItemId>>);
+
+fn conversation(client: &Instance<Client>) -> u32 {
+    client.id.0 % client.config.conversations
+}
+
+/// Returns the client to show: the selected one, or else one that has lost a message.
+fn focus<'a, 'b>(
+    scope: &Scope<'a>,
+    clients: &'b [Instance<'a, Client>],
+    lost: &[ItemId],
+) -> Option<&'b Instance<'a, Client>> {
+    scope.focus(clients, |client| lost.iter().any(|item| author(*item) == client.id))
+}
+
+/// Returns the screens of that client and of its partner.
+pub(super) fn phones(scope: &Scope, lost: &[ItemId]) -> Vec<Phone> {
     let clients = scope.all::<Client>();
-    let lost = lost_messages(scope);
-    let Some(first) = scope.focus(&clients, |client| lost.iter().any(|item| author(*item) == client.id)) else {
-        return Vec::new();
-    };
-    let conversation = |client: &Instance<Client>| client.id.0 % client.config.conversations;
+    let Some(first) = focus(scope, &clients, lost) else { return Vec::new() };
     let second = clients.iter().find(|other| other.id != first.id && conversation(other) == conversation(first));
-    let screens =
-        [Some(screen(scope, first, second, &lost)), second.map(|second| screen(scope, second, Some(first), &lost))];
+    let partner = second.map(|second| screen(scope, second, Some(first), lost));
+    [screen(scope, first, second, lost)].into_iter().chain(partner).collect()
+}
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let (clients, lost) = (scope.all::<Client>(), lost_messages(scope));
+    let Some(first) = focus(scope, &clients, &lost) else { return Vec::new() };
     let note = match lost.len() {
         0 => "Select a client to see its screen".to_owned(),
         count => tr!("Acknowledged, then lost: {count}"),
     };
     let value = Value::Number(f64::from(first.config.extra + 1));
     let control = Some(Control { label: "Send a message", node: first.id, field: "extra", value });
-    let screens = Widget::Screens(screens.into_iter().flatten().collect());
+    let screens = Widget::Screens(phones(scope, &lost).into_iter().map(|(screen, _)| screen).collect());
     vec![
         Panel { control, ..Panel::new("conversation", PanelPriority::Main, "Conversation", note, screens) },
         replicas_panel(scope, conversation(first)),
@@ -40,7 +58,7 @@ pub(super) fn panels(scope: &Scope) -> Vec<Panel> {
 }
 
 /// Returns the recently acknowledged messages of which no copy is left.
-fn lost_messages(scope: &Scope) -> Vec<ItemId> {
+pub(super) fn lost_messages(scope: &Scope) -> Vec<ItemId> {
     let mut undisplayed: Vec<ItemId> = Vec::new();
     for (.., event) in scope.events() {
         match event {
@@ -60,16 +78,16 @@ fn stored_post<'a>(scope: &Scope<'a>, conversation: u32, seq: u64) -> Option<&'a
     })
 }
 
-fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Client>>, lost: &[ItemId]) -> ChatScreen {
+fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Client>>, lost: &[ItemId]) -> Phone {
     let label = scope.label(client.id);
-    let Some(state) = client.state else { return ChatScreen { label, bubbles: Vec::new() } };
+    let Some(state) = client.state else { return (ChatScreen { label, bubbles: Vec::new() }, Vec::new()) };
     let own_bubble = |text: &str, fill, hue, status: &str| Bubble {
         chip: Chip::new(text, hue, fill),
         own: true,
         status: status.to_owned(),
     };
     let read_up_to = reader.and_then(|reader| reader.state?.last_seq).unwrap_or(0);
-    let (mut bubbles, mut shown) = (Vec::new(), Vec::new());
+    let (mut bubbles, mut items, mut shown) = (Vec::new(), Vec::new(), Vec::new());
     for (seq, text) in &state.screen {
         let item = stored_post(scope, state.conversation, *seq).map(|post| post.item);
         bubbles.push(match item {
@@ -87,29 +105,30 @@ fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Cli
                 Bubble { chip: Chip::light(text, Hue::Plain), own: false, status }
             }
         });
+        items.push(item);
         shown.extend(item);
     }
     let events = || scope.events().filter(|(_, node, _)| *node == client.id).map(|(.., event)| event);
     shown.extend(events().filter_map(|event| if let Event::Shown { item, .. } = event { Some(*item) } else { None }));
     for event in events() {
-        match event {
-            Event::Accepted { item, text, .. } if lost.contains(item) => {
-                bubbles.push(own_bubble(text, Fill::Dashed, Hue::Bad, "lost"))
-            }
-            Event::Accepted { item, text, .. } if !shown.contains(item) => {
-                bubbles.push(own_bubble(text, Fill::Light, Hue::Series(0), "acknowledged"));
-            }
-            _ => {}
-        }
+        let Event::Accepted { item, text, .. } = event else { continue };
+        bubbles.push(match () {
+            () if lost.contains(item) => own_bubble(text, Fill::Dashed, Hue::Bad, "lost"),
+            () if !shown.contains(item) => own_bubble(text, Fill::Light, Hue::Series(0), "acknowledged"),
+            () => continue,
+        });
+        items.push(Some(*item));
     }
-    let unsent = state.outbox.iter().filter(|(_, post)| !shown.contains(&post.item));
-    bubbles.extend(unsent.map(|(_, post)| own_bubble(&post.text, Fill::Dashed, Hue::Series(0), "sending")));
+    for (_, post) in state.outbox.iter().filter(|(_, post)| !shown.contains(&post.item)) {
+        bubbles.push(own_bubble(&post.text, Fill::Dashed, Hue::Series(0), "sending"));
+        items.push(Some(post.item));
+    }
     let (note, hue) = if matches!(state.connection, Connection::Open(_)) {
         ("online", Hue::Good)
     } else {
         ("connecting", Hue::Caution)
     };
-    ChatScreen { label: label.note(note, hue), bubbles }
+    (ChatScreen { label: label.note(note, hue), bubbles }, items)
 }
 
 /// Returns the copies of a conversation in the primary-backup databases.

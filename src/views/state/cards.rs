@@ -1,7 +1,7 @@
 //! Fills the cards on the canvas with what their nodes hold.
 
 use crate::model::state::{Bar, Card, CardLine, Chip, Fill, Hue};
-use crate::scene::{Anchor, CardFrame, ColorRole, Layer, Point};
+use crate::scene::{Anchor, CardFrame, ColorRole, Layer, Pen, Point};
 
 use super::painter::{Font, PanelPainter, Rect};
 use super::rows::draw_queue;
@@ -36,7 +36,8 @@ fn fit_text(painter: &mut PanelPainter, at: Point, anchor: Anchor, font: Font, w
     painter.text(at, anchor, Font { size: (size * 2.0).floor() / 2.0, ..font }, width, text)
 }
 
-pub(crate) fn draw_card(frame: &CardFrame, card: Option<&Card>, layer: &mut Layer) {
+/// The `followed` line is outlined, and does not scroll away.
+pub(crate) fn draw_card(frame: &CardFrame, card: Option<&Card>, followed: Option<usize>, layer: &mut Layer) {
     let area = Rect::centered_at(frame.at, 2.0 * frame.half_size.x, 2.0 * frame.half_size.y);
     let hits = &mut Vec::new();
     let painter = &mut PanelPainter::new(layer, hits, area.inset(-4.0, 0.0), None);
@@ -85,8 +86,16 @@ pub(crate) fn draw_card(frame: &CardFrame, card: Option<&Card>, layer: &mut Laye
     let capacity = ((rest.height + 2.0) / (LINE * scale)).max(0.0) as usize;
     let is_screen = matches!(card.lines.first(), Some(CardLine::Bubble(_)));
     let skipped = if is_screen { card.lines.len().saturating_sub(capacity) } else { 0 };
-    for line in card.lines.iter().skip(skipped).take(capacity) {
-        let row = take(&mut rest, LINE).inset(0.0, 1.75 * scale);
+    if !is_screen && card.lines.len() > capacity {
+        let at = Point::new(area.right() - 5.0, area.bottom() - 7.0);
+        painter.text(at, Anchor::End, font(12.5, 600, ColorRole::Muted), f32::MAX, "…");
+    }
+    for index in (skipped..card.lines.len()).take(capacity) {
+        let index = followed.filter(|followed| index == skipped && *followed < index).unwrap_or(index);
+        let (line, row) = (&card.lines[index], take(&mut rest, LINE).inset(0.0, 1.75 * scale));
+        if followed == Some(index) {
+            painter.rect(row.inset(-2.5, -1.75), 6.0, None, Some(Pen::new(ColorRole::Focus, 2.0)));
+        }
         let font = font(12.5, 400, ColorRole::Text);
         match line {
             CardLine::Chips(label, chips) => draw_chips(painter, row, font, label, chips),

@@ -227,17 +227,19 @@ fn shade_faults(painter: &mut PanelPainter, plot: &Plot, bands: &[Band], frame: 
     };
     bands.iter().for_each(|band| painter.rect(area_of(band), 0.0, Some(ColorRole::WarnFill), None));
     let font = Font::CAPTION.with_color(ColorRole::WarnText);
-    for band in bands.iter().rev().take(MAX_BAND_LABELS) {
-        let area = area_of(band);
-        if band.from >= plot.from {
-            painter.layer.line(area.at((0.0, 0.0)), area.at((0.0, 1.0)), Pen::new(ColorRole::Warn, 1.0));
-        }
+    let lines = ((frame.height * 0.5 / LABEL_PITCH) as u8).max(1);
+    for band in &bands[bands.len().saturating_sub(MAX_BAND_LABELS)..] {
         // A label that has no room after its line ends at it.
-        let width = font.width(&band.label);
+        let (area, width) = (area_of(band), font.width(&band.label));
         let x = if area.x + 3.0 + width <= frame.right() { area.x + 3.0 } else { (area.x - 3.0 - width).max(frame.x) };
-        let lines = ((frame.height * 0.5 / LABEL_PITCH) as u8).max(1);
-        let at = |line: u8| Point::new(x, frame.y + 7.0 + f32::from(line) * LABEL_PITCH);
-        let _ = (0..lines).any(|line| painter.text(at(line), Anchor::Start, font, frame.width, &band.label));
+        let top = |line: u8| frame.y + f32::from(line) * LABEL_PITCH;
+        let line = (0..lines)
+            .find(|line| painter.text(Point::new(x, top(*line) + 7.0), Anchor::Start, font, frame.width, &band.label));
+        // The line starts at its label, like the pole of a flag, so that two labels cannot be confused.
+        if band.from >= plot.from {
+            let start = Point::new(area.x, top(line.unwrap_or(lines)) + 1.0);
+            painter.layer.line(start, area.at((0.0, 1.0)), Pen::new(ColorRole::Warn, 1.25));
+        }
     }
 }
 

@@ -106,3 +106,43 @@ fn no_answer_is_marked_if_the_premise_did_not_happen() {
     let result = play_step(&mut player, 0.1);
     assert_eq!((result.answer, result.is_expected), (None, false));
 }
+
+fn finished(name: &str, step: usize) -> Player {
+    let mut player = open_step(name, step);
+    player.dispatch(Action::ShowTask(0));
+    play_step(&mut player, 0.1);
+    while player.frame(0.0) {}
+    player
+}
+
+#[test]
+fn a_removed_node_of_the_evidence_keeps_a_place_of_its_own() {
+    let mut player = finished("chat", 1);
+    let world = &player.timeline().run().world;
+    assert!(world.find("sender-1").is_none(), "the supervisor has removed it");
+    let replacement = player.node_position(world.find("sender-2").unwrap()).unwrap();
+    let mut list = DisplayList::default();
+    player.draw(&mut list);
+    let name = list.live.texts.iter().find(|text| text.text == "sender-1").expect("it is still drawn").at;
+    let pin = list.over.texts.iter().find(|text| text.text == "1").expect("the crash has a pin").at;
+    assert!(pin.distance(name) < pin.distance(replacement), "{pin:?} {name:?} {replacement:?}");
+}
+
+#[test]
+fn the_followed_message_stays_on_both_phones() {
+    let mut player = finished("chat", 1);
+    assert_eq!(texts(&mut player).iter().filter(|text| *text == "what a goal!").count(), 2);
+}
+
+#[test]
+fn a_result_shows_its_last_event_beside_its_values() {
+    assert_held_on("chat", 1, &["client-1 shows “what a goal!”", "Slowest message"]);
+}
+
+#[test]
+fn background_traffic_has_a_key() {
+    let mut player = open_step("overload", 1);
+    player.dispatch(Action::ShowTask(0));
+    (0..10).for_each(|_| _ = player.frame(FRAME));
+    assert!(texts(&mut player).iter().any(|text| text == "response"));
+}

@@ -1,11 +1,11 @@
 //! Draws a moment of a story on the canvas: its cards, followed messages, flows and footer.
 
-use crate::model::Message;
 use crate::model::state::{self, Card, Subject, message_label};
+use crate::model::{Message, World};
 use crate::player::queries::narration::{Shot, narrate, streams};
 use crate::player::queries::state_view;
-use crate::scene::{self, CardGroups, DisplayList, Narration, footer_height};
-use crate::sim::{InFlightMessage, SortedMap, Time};
+use crate::scene::{self, CardGroups, DisplayList, LayoutKind, Narration, footer_height};
+use crate::sim::{InFlightMessage, NodeId, SortedMap, Time};
 use crate::timeline::Timeline;
 use crate::views;
 
@@ -23,6 +23,8 @@ pub(super) struct Staging {
     cards: Vec<Card>,
     has_captions: bool,
     has_path: bool,
+    /// The nodes that the story points at.
+    featured: Vec<NodeId>,
     /// The part of the bottom margin that overlays cover, in pixels. The footer is above it.
     pub covered: f32,
 }
@@ -39,6 +41,20 @@ impl Viewport {
         self.staging.has_captions = has_captions || has_path;
         self.staging.has_path = has_path;
         self.sync_cards(timeline);
+    }
+
+    pub fn set_featured(&mut self, nodes: Vec<NodeId>) {
+        self.staging.featured = nodes;
+    }
+
+    /// Returns the featured nodes that have been removed, with their templates, if the layout can keep their places.
+    pub(super) fn departed(&self, world: &World) -> Vec<(NodeId, u32)> {
+        let can_respace = self.focus.respaces
+            && self.plan.positions.is_empty()
+            && !matches!(self.plan.layout, LayoutKind::Force | LayoutKind::Map)
+            && !self.layout.has_lanes();
+        let gone = self.staging.featured.iter().filter(|id| can_respace && world.node(**id).is_none());
+        gone.filter_map(|id| Some((*id, world.group_index(*id)?))).collect()
     }
 
     /// Reads what the cards hold. They only ever grow, so that the nodes stay where they are.
@@ -78,7 +94,7 @@ impl Viewport {
 
     /// Returns what a node holds, and half the size of its card in pixels, if it is drawn as one.
     #[cfg(target_arch = "wasm32")]
-    pub fn card(&self, id: crate::sim::NodeId, timeline: &Timeline) -> Option<(Option<&Card>, scene::Point)> {
+    pub fn card(&self, id: NodeId, timeline: &Timeline) -> Option<(Option<&Card>, scene::Point)> {
         let half_size = self.layout.card_half_size(timeline.run().world.group_index(id)?)?;
         Some((self.staging.cards.iter().find(|card| card.node == id), half_size))
     }
@@ -116,7 +132,9 @@ impl Viewport {
         }
         scene::build_narrated(world, &self.view, &self.layout, &narration, list);
         for frame in &list.cards {
-            views::draw_card(frame, self.staging.cards.iter().find(|card| card.node == frame.node), &mut list.live);
+            let card = self.staging.cards.iter().find(|card| card.node == frame.node);
+            let followed = card.zip(shot.story.and_then(|story| story.hops.first()));
+            views::draw_card(frame, card, followed.and_then(|(card, hop)| card.line_of(&hop.message)), &mut list.live);
         }
     }
 
