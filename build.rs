@@ -27,9 +27,11 @@ const CATEGORIES: [&str; 12] = [
 
 /// The scenario that every build contains, because an invalid link falls back to it.
 const DEFAULT_SCENARIO: &str = "chat";
+const REVISIONS_FOLDER: &str = "static/revisions";
 
 fn main() {
     write("scenarios.rs", &scenarios());
+    write("course.rs", &course());
     write("templates.rs", &templates());
     write("glossary.rs", &glossary());
     write("icons.rs", &icons());
@@ -59,6 +61,28 @@ impl Builtin {
         self.gallery["order"].as_u64().unwrap_or_else(|| self.invalid("gallery.order must be a whole number"))
     }
 
+    /// Returns the earlier revisions that links can name, the latest first. `static/revisions/NAME-N.toml` has what
+    /// revision N had in place of the next: whole top-level keys, and lesson steps by number in `steps`.
+    fn earlier_revisions(&self) -> Vec<(u64, Value)> {
+        let (mut document, mut earlier) = (self.document.clone(), Vec::new());
+        for revision in (1..self.document["revision"].as_u64().unwrap_or(1)).rev() {
+            let path = Path::new(REVISIONS_FOLDER).join(format!("{}-{revision}.toml", self.name));
+            if !path.exists() {
+                break;
+            }
+            let Value::Object(mut changes) = read_toml(&path) else { break };
+            for (number, step) in changes.remove("steps").iter().filter_map(Value::as_object).flatten() {
+                let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
+                let slot = index.and_then(|index| document["lesson"]["steps"].get_mut(index));
+                *slot.unwrap_or_else(|| panic!("{}: the lesson has no step {number}", path.display())) = step.clone();
+            }
+            changes.into_iter().for_each(|(key, value)| document[key] = value);
+            document["revision"] = revision.into();
+            earlier.push((revision, document.clone()));
+        }
+        earlier
+    }
+
     /// Returns the source of its `Entry`. If there are `downloads`, the document goes there instead of into the entry.
     fn entry(&self, downloads: Option<&mut Map<String, Value>>) -> String {
         let Builtin { name, document, gallery, .. } = self;
@@ -71,17 +95,20 @@ impl Builtin {
         let keywords: Vec<&str> =
             gallery["keywords"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
         let (title, json) = (document["title"].as_str().unwrap_or(name), document.to_string());
+        let earlier = self.earlier_revisions();
+        let revisions: Vec<u64> = earlier.iter().map(|(revision, _)| *revision).collect();
+        let lines: Vec<String> = [json].into_iter().chain(earlier.iter().map(|(_, old)| old.to_string())).collect();
         let json = match downloads {
             Some(downloads) if name != DEFAULT_SCENARIO => {
-                downloads.insert(name.clone(), json.into());
+                downloads.insert(name.clone(), lines.join("\n").into());
                 None
             }
-            _ => Some(json),
+            _ => Some(lines.join("\n")),
         };
         let [paper_title, url] = ["title", "url"].map(|key| gallery["paper"][key].as_str().unwrap_or_default());
         let paper = format!("Paper {{ title: {paper_title:?}, url: {url:?} }}");
         format!(
-            "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty}, keywords: &{keywords:?}, paper: {paper}, json: {json:?} }},\n"
+            "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty}, keywords: &{keywords:?}, paper: {paper}, earlier: &{revisions:?}, json: {json:?} }},\n"
         )
     }
 }
@@ -108,6 +135,7 @@ fn exercises() -> Vec<Builtin> {
 
 /// The source that src/scenario/builtin.rs includes.
 fn scenarios() -> String {
+    println!("cargo:rerun-if-changed={REVISIONS_FOLDER}");
     let mut entries = String::new();
     let is_site = env::var_os("CARGO_FEATURE_SITE").is_some()
         && env::var_os("CARGO_CFG_TARGET_ARCH").is_some_and(|architecture| architecture == "wasm32");
@@ -147,6 +175,21 @@ fn scenarios() -> String {
         rows.len(),
         rows.join(", ")
     )
+}
+
+/// The source that src/scenario/course.rs includes.
+fn course() -> String {
+    const PATH: &str = "static/course.toml";
+    println!("cargo:rerun-if-changed={PATH}");
+    let chapter = |chapter: &Value| {
+        let [title, question] = ["title", "question"].map(|key| chapter[key].as_str().unwrap_or_default());
+        let lessons: Vec<&str> =
+            chapter["lessons"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        format!("Chapter {{ title: {title:?}, question: {question:?}, lessons: &{lessons:?} }},\n")
+    };
+    let chapters: String =
+        read_toml(Path::new(PATH))["chapters"].as_array().into_iter().flatten().map(chapter).collect();
+    format!("pub(crate) const CHAPTERS: &[Chapter] = &[\n{chapters}];\n")
 }
 
 /// The source that src/editor/start.rs includes.

@@ -1,5 +1,6 @@
 //! `faultline lesson`: plays every step of a guided lesson, and checks that it says what happens.
 
+mod blind;
 mod film;
 mod filmstrip;
 mod names;
@@ -34,6 +35,9 @@ pub struct Args {
     /// The runs per step. They differ in the seed and in how long the reader waits before acting
     #[arg(long, value_name = "N", default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..=1000))]
     runs: u32,
+    /// The random attempts at each challenge, besides the midpoints, the extremes and the single actions
+    #[arg(long, value_name = "N", default_value_t = 40, value_parser = clap::value_parser!(u32).range(0..=10_000))]
+    blind: u32,
     /// Treat advice about length and form as a problem
     #[arg(long)]
     strict: bool,
@@ -117,6 +121,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         let mut findings = Findings::default();
         screen::check(&document, index, args.size, &mut findings);
         runs::check(&document, index, args.runs, &mut findings);
+        blind::check(&document, index, args.blind, &mut findings);
         style::check_step(&document, index, &mut findings);
         out.line(format_args!("{}. {}", index + 1, step.title))?;
         failures += findings.print(args.strict, out)?;

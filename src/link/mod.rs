@@ -18,7 +18,9 @@ use std::fmt;
 use std::rc::Rc;
 
 use crate::scenario::schema::schema;
-use crate::scenario::{Document, Layout, MAX_DOCUMENT_BYTES, all_builtins, builtin, is_invisible, search_builtins};
+use crate::scenario::{
+    Document, Layout, MAX_DOCUMENT_BYTES, all_builtins, builtin, builtin_revision, is_invisible, search_builtins,
+};
 use crate::sim::{SortedMap, Time, Value, nearest};
 use crate::timeline::{Cursor, Moment, SavedBranch, TimedAction};
 
@@ -155,6 +157,11 @@ pub trait ScenarioCatalog {
     fn names(&self) -> Vec<&str>;
     /// Returns the scenario with this name.
     fn find(&self, name: &str) -> Option<Document>;
+    /// Returns the scenario as it was at a revision. By default, only the current one is known.
+    fn find_revision(&self, name: &str, revision: u32) -> Option<Document> {
+        let _ = revision;
+        self.find(name)
+    }
 }
 
 /// The built-in scenarios.
@@ -166,6 +173,9 @@ impl ScenarioCatalog for Builtins {
     }
     fn find(&self, name: &str) -> Option<Document> {
         builtin(name).ok()
+    }
+    fn find_revision(&self, name: &str, revision: u32) -> Option<Document> {
+        builtin_revision(name, revision).ok()
     }
 }
 
@@ -286,41 +296,45 @@ pub fn write(moment: &Moment, view_state: &ViewState) -> Link {
 /// Like [`write()`], with a custom catalog of scenarios.
 pub fn write_with(moment: &Moment, view_state: &ViewState, catalog: &dyn ScenarioCatalog) -> Link {
     let document = &moment.document;
-    let fragment = match catalog.find(&document.name).filter(|builtin| *builtin == **document) {
-        Some(_) => {
-            // If another name is a prefix of this one, a truncated short link would open that scenario.
-            let is_unambiguous =
-                !catalog.names().iter().any(|name| *name != document.name && document.name.starts_with(name));
-            if is_unambiguous && is_initial_state(moment, view_state) {
-                format!("{VERSION}.{}", document.name)
-            } else {
-                let text = with_checksum(readable::write(&document.name, &build_payload(moment, view_state)));
-                let branch_actions: usize = view_state.courses.iter().map(|branch| 1 + branch.acts.len()).sum();
-                let lists = [
-                    moment.acts.len(),
-                    moment.settings.len(),
-                    view_state.moved.len(),
-                    view_state.bookmarks.len(),
-                    branch_actions,
-                ];
-                let actions = moment.acts.iter().chain(view_state.courses.iter().flat_map(|branch| &branch.acts));
-                let actions = actions.chain(view_state.pinned.iter().flat_map(|pinned| &pinned.actions));
-                let same_scenario = view_state.pinned.as_ref().is_none_or(|pinned| pinned.document == *document);
-                let is_small = same_scenario && lists.iter().sum::<usize>() <= MAX_READABLE_ITEMS;
-                let is_readable = is_small && text.len() <= SHORT_LINK_CHARS && readable::can_encode(actions);
-                if is_readable {
-                    text
+    let fragment =
+        match catalog.find_revision(&document.name, document.revision).filter(|builtin| *builtin == **document) {
+            Some(_) => {
+                // If another name is a prefix of this one, a truncated short link would open that scenario.
+                let is_unambiguous =
+                    !catalog.names().iter().any(|name| *name != document.name && document.name.starts_with(name));
+                // The short form names no revision.
+                let is_current =
+                    || catalog.find(&document.name).is_some_and(|latest| latest.revision == document.revision);
+                if is_unambiguous && is_initial_state(moment, view_state) && is_current() {
+                    format!("{VERSION}.{}", document.name)
                 } else {
-                    with_checksum(packed::write(&document.name, &build_payload(moment, view_state)))
+                    let text = with_checksum(readable::write(&document.name, &build_payload(moment, view_state)));
+                    let branch_actions: usize = view_state.courses.iter().map(|branch| 1 + branch.acts.len()).sum();
+                    let lists = [
+                        moment.acts.len(),
+                        moment.settings.len(),
+                        view_state.moved.len(),
+                        view_state.bookmarks.len(),
+                        branch_actions,
+                    ];
+                    let actions = moment.acts.iter().chain(view_state.courses.iter().flat_map(|branch| &branch.acts));
+                    let actions = actions.chain(view_state.pinned.iter().flat_map(|pinned| &pinned.actions));
+                    let same_scenario = view_state.pinned.as_ref().is_none_or(|pinned| pinned.document == *document);
+                    let is_small = same_scenario && lists.iter().sum::<usize>() <= MAX_READABLE_ITEMS;
+                    let is_readable = is_small && text.len() <= SHORT_LINK_CHARS && readable::can_encode(actions);
+                    if is_readable {
+                        text
+                    } else {
+                        with_checksum(packed::write(&document.name, &build_payload(moment, view_state)))
+                    }
                 }
             }
-        }
-        None => {
-            let payload =
-                Payload { revision: None, document: Some(document.clone()), ..build_payload(moment, view_state) };
-            with_checksum(packed::write(&document.name, &payload))
-        }
-    };
+            None => {
+                let payload =
+                    Payload { revision: None, document: Some(document.clone()), ..build_payload(moment, view_state) };
+                with_checksum(packed::write(&document.name, &payload))
+            }
+        };
     let length = fragment.len();
     let class = if length <= SHORT_LINK_CHARS {
         LengthClass::Short
@@ -496,7 +510,10 @@ fn resolve(name: &str, payload: Payload, catalog: &dyn ScenarioCatalog) -> Resul
     };
     let document = match payload.document {
         Some(document) => document,
-        None => Rc::new(catalog.find(name).ok_or_else(|| unknown_scenario(name, catalog))?),
+        None => {
+            let found = payload.revision.map_or_else(|| catalog.find(name), |named| catalog.find_revision(name, named));
+            Rc::new(found.ok_or_else(|| unknown_scenario(name, catalog))?)
+        }
     };
     let same_revision = is_embedded || payload.revision.is_none_or(|revision| revision == document.revision);
     let version_notes = version_notes(payload.engine, payload.revision.filter(|_| !same_revision), &document);

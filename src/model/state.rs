@@ -276,7 +276,9 @@ pub(crate) fn message_label(world: &World, ends: [NodeId; 2], message: &Message)
 
 /// Returns the color of a message between two nodes, unless it has the color of its family.
 pub(crate) fn message_hue(world: &World, ends: [NodeId; 2], message: &Message) -> Option<Hue> {
-    ends.into_iter().find_map(|id| (view_of(world.node(id)?.kind).message_hue)(message))
+    let own = ends.into_iter().find_map(|id| (view_of(world.node(id)?.kind).message_hue)(message));
+    own.or(matches!(message, Message::Request(call) if call.as_reply().is_some_and(|(_, result)| result.is_err()))
+        .then_some(Hue::Bad))
 }
 
 /// Returns the color that a node has on the canvas and in lesson text.

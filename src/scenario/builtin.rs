@@ -18,7 +18,9 @@ struct Entry {
     difficulty: Difficulty,
     keywords: &'static [&'static str],
     paper: Paper,
-    /// `None` in the site's wasm, whose page downloads the document.
+    /// The earlier revisions that are kept, the latest first.
+    earlier: &'static [u32],
+    /// The document, and then those revisions, one per line. `None` in the site's wasm, whose page downloads them.
     json: Option<&'static str>,
 }
 
@@ -137,10 +139,17 @@ pub(crate) fn is_download(name: &str) -> bool {
 /// # Errors
 /// Fails for an unknown name, and suggests the nearest one.
 pub fn builtin(name: &str) -> Result<Document, Problem> {
+    builtin_revision(name, u32::MAX)
+}
+
+/// Like [`builtin`], for the revision that a link names. If that one is not kept, the next that is takes its place.
+pub(crate) fn builtin_revision(name: &str, revision: u32) -> Result<Document, Problem> {
     let entry = ENTRIES.iter().find(|entry| entry.name == name);
     let entry = entry.ok_or_else(|| Problem::unknown("", "built-in scenario", name, all_builtins()))?;
+    let line = entry.earlier.iter().filter(|earlier| **earlier >= revision).count();
+    let parse = |lines: &str| Document::from_builtin_json(lines.lines().nth(line).unwrap_or_default());
     match entry.json {
-        Some(json) => Document::from_builtin_json(json),
-        None => downloads::parse(name),
+        Some(lines) => parse(lines),
+        None => parse(&downloads::get(name)?),
     }
 }

@@ -17,6 +17,7 @@ mod checker;
 mod code;
 mod commands;
 mod condition;
+pub(crate) mod course;
 #[cfg(test)]
 mod declaration_tests;
 mod display_names;
@@ -52,7 +53,7 @@ pub use builtin::{
     DEFAULT_SCENARIO, Difficulty, Paper, SHELVES, builtin, builtins, builtins_by_category, difficulty, keywords, paper,
     search_builtins, title, titles,
 };
-pub(crate) use builtin::{all_builtins, exercises, gallery_order};
+pub(crate) use builtin::{all_builtins, builtin_revision, exercises, gallery_order};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use builtin::{gallery_categories, is_download, set_downloads};
 pub use checker::MAX_PENDING_DEADLINES;

@@ -62,11 +62,12 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
         let label = Text { size: 11.5, weight: 600, ..Text::label(at, pin.label, pin_color(pin.is_fault)) };
         labels.extend(direction.filter(|_| !pin.label.is_empty()).map(|(_, dx, dy)| (label, (-dy, dx))));
     }
-    labels.iter().for_each(|(label, normal)| place_beside(placer, &mut list.over, label, *normal));
+    labels.iter().for_each(|(label, normal)| place_beside(placer, &mut list.over, label, *normal, &taken));
 }
 
-/// Places the label of a pin beside its arrow, whose normal is given, so that the arrow does not cross it.
-fn place_beside(placer: &mut TextPlacer, layer: &mut Layer, label: &Text, (nx, ny): (f32, f32)) {
+/// Places the label of a pin beside its arrow, whose normal is given, so that the arrow does not cross it and no
+/// other pin is nearer.
+fn place_beside(placer: &mut TextPlacer, layer: &mut Layer, label: &Text, (nx, ny): (f32, f32), pins: &[Point]) {
     let BoundingBox { min, max } = label.bounds();
     let reach = PIN_RADIUS + 3.0 + (nx.abs() * (max.x - min.x) + ny.abs() * (max.y - min.y)) * 0.5;
     let moved = |(side, along): (f32, f32)| {
@@ -74,8 +75,13 @@ fn place_beside(placer: &mut TextPlacer, layer: &mut Layer, label: &Text, (nx, n
         Text { at: at.offset(0.0, label.size * 0.3, 1.0), ..label.clone() }
     };
     let places = [0.0, 24.0, -24.0].into_iter().flat_map(|along| [(1.0, along), (-1.0, along)]);
-    let _ =
-        places.map(moved).any(|text| placer.place(layer, text)) || placer.place_near(layer, PIN_RADIUS + 3.0, label);
+    let is_own = |text: &Text| {
+        let BoundingBox { min, max } = text.bounds();
+        let distance = |pin: &Point| pin.distance(Point::new(clamp(pin.x, min.x, max.x), clamp(pin.y, min.y, max.y)));
+        pins.iter().all(|pin| distance(pin) >= distance(&label.at))
+    };
+    let _ = places.map(moved).filter(is_own).any(|text| placer.place(layer, text))
+        || placer.place_near(layer, PIN_RADIUS + 3.0, label);
 }
 
 /// Draws the outline of a node that is gone. Returns whether its place is still free.

@@ -40,11 +40,19 @@ pub(super) fn key(story: &Story, recording: &Recording, world: &World, brief: &B
     }
     kinds.retain(|(_, hops)| hops.len() >= MIN_MESSAGES);
     kinds.compact_sort_by_key(|(_, hops)| u64::MAX - hops.len() as u64);
-    let mut key: Vec<Traffic> = Vec::new();
+    let (mut key, mut names): (Vec<Traffic>, Vec<String>) = Default::default();
     for (hue, hops) in kinds {
-        let message = &hops[0].message;
-        let traffic = Traffic { name: name(&hops, world), hue, family: message.family(), is_reply: is_reply(message) };
-        key.extend((key.len() < MAX_NAMES && !key.contains(&traffic)).then_some(traffic));
+        let (message, name) = (&hops[0].message, tr!("{}", name(&hops, world)));
+        if names.len() == MAX_NAMES || names.contains(&name) {
+            continue;
+        }
+        names.push(name.clone());
+        let look = (hue, message.family(), is_reply(message));
+        // Messages that look alike share an entry.
+        match key.iter_mut().find(|other| (other.hue, other.family, other.is_reply) == look) {
+            Some(alike) => alike.name = format!("{} / {name}", alike.name),
+            None => key.push(Traffic { name, hue, family: look.1, is_reply: look.2 }),
+        }
     }
     key
 }
@@ -60,9 +68,11 @@ fn name(hops: &[&Hop], world: &World) -> String {
     let first = words(&labels[0]);
     let shared = labels.iter().map(|label| first.iter().zip(words(label)).take_while(|(a, b)| **a == *b).count()).min();
     let start = first[..shared.unwrap_or(0)].join(" ");
-    // A part of a label must be a word, not a variable such as `x =`.
+    // A part of a label must be a word, not a node or a variable such as `x =`.
     match start.trim_end_matches([':', ',', '=', ' ']) {
-        start if start == labels[0] || start.chars().count() >= 3 => world.expand_names(start),
+        start if start == labels[0] || start.chars().count() >= 3 && world.find(start).is_none() => {
+            world.expand_names(start)
+        }
         _ => hops[0].message.name().to_owned(),
     }
 }

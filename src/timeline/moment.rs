@@ -76,7 +76,7 @@ impl Moment {
     /// Returns the document's source. An unmodified built-in document is referenced by name.
     pub fn source(&self) -> DocumentSource {
         let document = &self.document;
-        match crate::scenario::builtin(&document.name) {
+        match crate::scenario::builtin_revision(&document.name, document.revision) {
             Ok(builtin) if builtin == **document => {
                 DocumentSource::Builtin { name: builtin.name, revision: builtin.revision }
             }

@@ -172,23 +172,29 @@ fn check_solution(document: &Rc<Document>, index: usize, solution: &[TimedAction
     for TimedAction { at, act: action } in solution {
         _ = player.run_command("seek", &Micros(at.0).to_string(), "");
         while player.advance_seek() {}
-        let world = &player.timeline().run().world;
-        let drawn = || world.nodes().filter(|(id, _)| player.node_position(*id).is_some());
-        let links = drawn().flat_map(|(id, node)| node.links.iter().map(move |link| (id, link.to)));
-        let links =
-            links.filter(|(a, b)| player.node_position(*b).is_some_and(|at| Some(at) != player.node_position(*a)));
-        let mut targets = drawn().map(|(id, _)| Target::Node(id)).chain(links.map(|(a, b)| Target::Link(a, b)));
-        let offers = |target| {
-            guide_tools(&player, target)
-                .iter()
-                .any(|entry| entry.idle.is_none() && entry.action == Action::Act(action.clone()))
-        };
-        if !matches!(action, SimAction::Partition { .. } | SimAction::HealAll {} | SimAction::Dial { .. })
-            && !targets.any(offers)
-        {
+        let needs_no_click =
+            matches!(action, SimAction::Partition { .. } | SimAction::HealAll {} | SimAction::Dial { .. });
+        if !needs_no_click && !offered_actions(&player).contains(action) {
             findings.problems.push(format!("the canvas does not offer the solution's \"{}\"", action.describe()));
         }
-        drop(targets);
         player.dispatch(Action::Act(action.clone()));
     }
+}
+
+/// Returns the actions that a click on a node or a link offers.
+pub fn offered_actions(player: &Player) -> Vec<SimAction> {
+    let world = &player.timeline().run().world;
+    let drawn = || world.nodes().filter(|(id, _)| player.node_position(*id).is_some());
+    let links = drawn().flat_map(|(id, node)| node.links.iter().map(move |link| (id, link.to)));
+    let links = links.filter(|(a, b)| player.node_position(*b).is_some_and(|at| Some(at) != player.node_position(*a)));
+    let targets = drawn().map(|(id, _)| Target::Node(id)).chain(links.map(|(a, b)| Target::Link(a, b)));
+    let mut actions = Vec::new();
+    for entry in targets.flat_map(|target| guide_tools(player, target)).filter(|entry| entry.idle.is_none()) {
+        if let Action::Act(action) = entry.action
+            && !actions.contains(&action)
+        {
+            actions.push(action);
+        }
+    }
+    actions
 }

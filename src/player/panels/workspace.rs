@@ -90,11 +90,11 @@ pub fn workspace_json(player: &Player) -> Option<String> {
 #[cfg(target_arch = "wasm32")]
 pub(crate) fn assignment_json(player: &Player) -> String {
     use crate::scenario::schema::Schema;
-    use crate::scenario::{Tree, builtin, exercises, title};
+    use crate::scenario::{Tree, builtin, course, title};
 
     let document = player.timeline().document();
     let starter = builtin(&document.name).ok().and_then(|builtin| builtin.code);
-    let next = exercises().skip_while(|name| *name != document.name).nth(1);
+    let next = course::next_after(&document.name);
     let text = |text: &str| Tree::Text(text.to_owned());
     let fields = [
         ("name", Some(text(&document.name))),

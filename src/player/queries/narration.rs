@@ -21,6 +21,8 @@ const STREAM_RISE_SECONDS: f64 = 0.25;
 const STREAM_SECONDS: f64 = 1.5;
 /// What a heartbeat adds, relative to other messages.
 const HEARTBEAT_WEIGHT: f32 = 0.3;
+/// A flow has the color of a failure if more than this share of it fails.
+const FAILING_SHARE: f32 = 0.3;
 /// The number of the strongest flows that are drawn.
 const MAX_STREAMS: usize = 160;
 
@@ -154,8 +156,14 @@ fn add_path(footer: &mut Footer, start: Time, parts: &[(Spent, Time)], now: Time
 
 /// Measures the recent messages that are too fast for a dot, for each pair of shapes.
 pub fn streams(timeline: &Timeline, shot: &Shot, layout: &Layout) -> Vec<Stream> {
-    /// The weight of each family, that of the replies, and the color that the system gives to the latest message.
-    type Weights = ([f32; FAMILIES.len()], f32, Option<Hue>);
+    #[derive(Default)]
+    struct Weights {
+        families: [f32; FAMILIES.len()],
+        replies: f32,
+        failures: f32,
+        /// The color that the system gives to the latest message that is no failure.
+        hue: Option<Hue>,
+    }
     let world = &timeline.run().world;
     let mut links: SortedMap<(NodeId, NodeId), Weights> = SortedMap::new();
     for record in timeline.log().since(shot.pace.time_at(shot.clock - STREAM_SECONDS)) {
@@ -167,15 +175,20 @@ pub fn streams(timeline: &Timeline, shot: &Shot, layout: &Layout) -> Vec<Stream>
         let fading = (STREAM_SECONDS - age) / (STREAM_SECONDS - STREAM_RISE_SECONDS);
         let importance = if message.form() == MessageRole::Beat { HEARTBEAT_WEIGHT } else { 1.0 };
         let weight = importance * fading.min(age / STREAM_RISE_SECONDS).max(0.0) as f32;
-        let (families, replies, hue) = links.or_default((layout.anchor(record.node), layout.anchor(to)));
-        *hue = message_hue(world, [record.node, to], message);
+        let Weights { families, replies, failures, hue } =
+            links.or_default((layout.anchor(record.node), layout.anchor(to)));
+        match message_hue(world, [record.node, to], message) {
+            Some(Hue::Bad) => *failures += weight,
+            other => *hue = other,
+        }
         families[message.family() as usize] += weight;
         *replies += if is_reply(message) { weight } else { 0.0 };
     }
-    let stream = |(&(from, to), (families, replies, hue)): (&(NodeId, NodeId), &Weights)| {
+    let stream = |(&(from, to), Weights { families, replies, failures, hue }): (&(NodeId, NodeId), &Weights)| {
         let total: f32 = families.iter().sum();
         let dominant = (0..FAMILIES.len()).max_by(|a, b| families[*a].total_cmp(&families[*b])).unwrap_or(0);
         let rate = total / (STREAM_SECONDS as f32 * 0.5);
+        let hue = if *failures > total * FAILING_SHARE { Some(Hue::Bad) } else { *hue };
         let color = hue.map_or(ColorRole::Family(FAMILIES[dominant]), ColorRole::from_hue);
         Stream { from, to, color, is_reply: *replies > total * 0.75, rate }
     };

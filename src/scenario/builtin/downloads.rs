@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use crate::scenario::{Document, Problem, ProblemKind};
+use crate::scenario::{Problem, ProblemKind};
 
 /// Returns the JSON of a built-in scenario, if it has arrived.
 type Downloads = fn(&str) -> Option<String>;
@@ -16,9 +16,7 @@ pub fn set_downloads(downloads: Downloads) {
     DOWNLOADS.set(downloads);
 }
 
-pub fn parse(name: &str) -> Result<Document, Problem> {
-    let json = DOWNLOADS.get()(name);
-    Document::from_builtin_json(&json.ok_or_else(|| {
-        Problem::of(ProblemKind::Unreadable, "", tr!("the scenario “{name}” could not be downloaded"))
-    })?)
+pub fn get(name: &str) -> Result<String, Problem> {
+    let missing = || Problem::of(ProblemKind::Unreadable, "", tr!("the scenario “{name}” could not be downloaded"));
+    DOWNLOADS.get()(name).ok_or_else(missing)
 }

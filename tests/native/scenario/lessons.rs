@@ -25,7 +25,8 @@ fn open_lesson(document: &Document) -> Player {
 fn every_lesson_passes_the_authors_check() {
     let check = |name: &str| {
         let file = format!("static/scenarios/{name}.toml");
-        let report = faultline(&["lesson", &file, "--strict", "--runs", quick_or_long("6", "12")]).text();
+        let [runs, blind] = quick_or_long(["6", "0"], ["12", "40"]);
+        let report = faultline(&["lesson", &file, "--strict", "--runs", runs, "--blind", blind]).text();
         (!report.trim_end().ends_with("problems: 0")).then_some(report)
     };
     let failures: Vec<String> = builtins().filter_map(check).collect();
