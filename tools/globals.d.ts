@@ -32,6 +32,12 @@ interface Window {
   faultlineStopped?(message: string, fragment: string): void;
   /** poster.js. Returns `PosterState` of src/player/coordinator/takeover.rs as JSON, if a poster has shown this run. */
   faultlinePoster?(): string | undefined;
+  /** steps/NAME.js. The HTML of each step of a lesson that has one. */
+  faultlineSteps?: (string | null)[];
+  /** first-step.js. The answer that the reader chose on the loading screen. */
+  faultlineEarlyGuess?(): number | undefined;
+  /** first-step.js. Whether the reader pressed the step's button there. */
+  faultlineActedEarly?(): boolean;
   /** poster.js. Resolves when the other downloads may start. */
   faultlinePosterShown?: Promise<unknown>;
   /** poster.js. The built-in scenario that the URL names. */

@@ -16,7 +16,7 @@ const BUNDLED = ["boot.js", "poster.js", "embed.js", "video.js", "xz.js"];
 const CATALOGS = "static/lang";
 const MEDIABUNNY = "tools/node_modules/mediabunny";
 /** Files that only other sites, slow connections, crawlers or other builds need, and the service worker itself. */
-const NOT_CACHED = /(^faultline-embed.*|^motion\/.*|\.wasm\.js|card[^/]*\.png|oembed\.json|sitemap\.xml|engines\.json|offline\.js)$/;
+const NOT_CACHED = /(^faultline-embed.*|^(motion|steps)\/.*|\.wasm\.js|card[^/]*\.png|oembed\.json|sitemap\.xml|engines\.json|offline\.js)$/;
 const UNREGISTER = 'addEventListener("install", skipWaiting);\naddEventListener("activate", () => registration.unregister());\n';
 
 const bundle = process.env.TRUNK_STAGING_DIR ?? "";

@@ -7,7 +7,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-const GENERATED = ["posters", "motion", "s", "gallery.html", "glossary.html", "search.json"];
+const GENERATED = ["posters", "motion", "steps", "s", "gallery.html", "glossary.html", "search.json"];
 const GALLERY_TEMPLATE = "static/site/gallery.html";
 const SCENARIO_FOLDERS = ["static/scenarios", "static/course"];
 const CACHE = join(process.env.CARGO_TARGET_DIR ?? "target", "site");
@@ -23,7 +23,7 @@ function faultlineSite(...args) {
 /** Returns the file that marks the cache as made from today's scenarios, glossary and gallery template. */
 function stampPath() {
   const paths = SCENARIO_FOLDERS.flatMap((folder) => readdirSync(folder, { recursive: true, encoding: "utf8" }).map((path) => join(folder, path)));
-  const inputs = [GALLERY_TEMPLATE, "static/glossary.toml", ...paths.filter((path) => /\.(toml|js)$/.test(path))];
+  const inputs = [GALLERY_TEMPLATE, "static/glossary.toml", "static/course.toml", ...paths.filter((path) => /\.(toml|js)$/.test(path))];
   const hash = createHash("sha256");
   for (const path of inputs) hash.update(path).update(readFileSync(path));
   return join(CACHE, hash.digest("hex"));

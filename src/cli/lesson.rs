@@ -20,7 +20,7 @@ use crate::sim::Micros;
 use super::output::{CliError, Output};
 use super::{Exit, input};
 
-pub use screen::reference_result;
+pub use screen::{enter, reference_result};
 
 /// The allowed widths and heights of a screen, in pixels.
 const SIDES: RangeInclusive<u16> = 200..=3_840;

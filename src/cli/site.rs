@@ -1,17 +1,20 @@
 //! `faultline site`: generates the parts of the website that derive from the scenarios: still and animated posters, a
-//! static page per scenario, the gallery cards, the search index and the glossary.
+//! static page per scenario, the steps for the loading screen, the gallery cards, the search index and the glossary.
 
 mod exercise;
+mod first_step;
+mod gallery;
 mod glossary;
 mod lesson;
 mod motion;
 mod social_previews;
+mod thumbnail;
 
 use std::fs;
 use std::path::Path;
 
 use crate::player::{Action, Player, property_results};
-use crate::scenario::{Difficulty, LessonStep, SearchIndex, builtin, difficulty, gallery_order, paper, title};
+use crate::scenario::{SearchIndex, builtin, course, gallery_order, paper, title};
 use crate::scene::svg::Escaped;
 use crate::scene::{self, DisplayList, Theme};
 use crate::sim::Time;
@@ -49,34 +52,21 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         }
         read => read.map_err(|error| io_error(&gallery, &error))?,
     };
-    let order: Vec<_> = gallery_order().collect();
-    let mut cards = String::new();
-    let mut last = "";
-    for (index, (category, name)) in order.iter().enumerate() {
-        let mut player = Player::new(std::rc::Rc::new(builtin(name)?))?;
-        if *category != last {
-            let close = if last.is_empty() { "" } else { "      </ul>\n" };
-            cards.push_str(&format!("{close}      <h2>{}</h2>\n      <ul class=\"cards\">\n", Escaped(category)));
-            last = category;
-        }
-        cards.push_str(&card_html(&player, name, index));
-        let neighbors = [index.checked_sub(1), Some(index + 1)].map(|index| Some(order.get(index?)?.1));
-        write(&folder.join(format!("s/{name}/index.html")), scenario_page(&player, name, neighbors))?;
-        for (theme_name, theme) in [("light", Theme::Light), ("dark", Theme::Dark)] {
-            write(&folder.join(format!("posters/{name}-{theme_name}.svg")), poster(&mut player, SIZE, theme))?;
-            let thumbnail = poster(&mut player, THUMBNAIL_SIZE, theme);
-            write(&folder.join(format!("posters/{name}-{theme_name}-small.svg")), thumbnail)?;
+    let side_trips: Vec<&str> = gallery::side_trips().into_iter().map(|(_, name)| name).collect();
+    for names in [course::lessons().collect(), side_trips] {
+        for (index, name) in names.iter().enumerate() {
+            let neighbors = [index.checked_sub(1), Some(index + 1)].map(|index| names.get(index?).copied());
+            write_scenario(folder, name, neighbors)?;
         }
     }
-    cards.push_str("      </ul>\n");
-    let html = insert_cards(&template, &cards)
+    let html = gallery::insert_cards(&template, &gallery::cards()?)
         .ok_or_else(|| CliError::new(format!("{}: the <!-- cards --> markers are missing", gallery.display())))?;
     write(&gallery, &html)?;
     write(&folder.join("search.json"), format!("{}\n", serde_json::json!(SearchIndex::default())))?;
-    let documents = order.iter().map(|(_, name)| builtin(name)).collect::<Result<Vec<_>, _>>()?;
+    let documents = gallery_order().map(|(_, name)| builtin(name)).collect::<Result<Vec<_>, _>>()?;
     write(&folder.join("glossary.html"), glossary::page(&documents))?;
     motion::write_all(folder)?;
-    out.line(format!("{} scenarios", order.len()))?;
+    out.line(format!("{} scenarios", documents.len()))?;
     Ok(Exit::Success)
 }
 
@@ -91,12 +81,18 @@ fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), CliError> {
     super::destination::Destination::create(path)?.replace(content.as_ref())
 }
 
-/// Replaces the text between the card markers. Returns `None` if a marker is missing.
-fn insert_cards(template: &str, cards: &str) -> Option<String> {
-    const MARKERS: (&str, &str) = ("<!-- cards: `faultline site` writes them -->\n", "      <!-- end of cards -->");
-    let (before, rest) = template.split_once(MARKERS.0)?;
-    let (_, after) = rest.split_once(MARKERS.1)?;
-    Some(format!("{before}{}{cards}{}{after}", MARKERS.0, MARKERS.1))
+/// Writes the page, the steps and the still posters of a scenario.
+fn write_scenario(folder: &Path, name: &str, neighbors: [Option<&str>; 2]) -> Result<(), CliError> {
+    let document = std::rc::Rc::new(builtin(name)?);
+    let mut player = Player::new(document.clone())?;
+    write(&folder.join(format!("s/{name}/index.html")), scenario_page(&player, name, neighbors))?;
+    write(&folder.join(format!("steps/{name}.js")), first_step::script(&document))?;
+    for (theme_name, theme) in [("light", Theme::Light), ("dark", Theme::Dark)] {
+        write(&folder.join(format!("posters/{name}-{theme_name}.svg")), poster(&mut player, SIZE, theme))?;
+        let small = thumbnail::of_lesson(&player, theme).unwrap_or_else(|| poster(&mut player, THUMBNAIL_SIZE, theme));
+        write(&folder.join(format!("posters/{name}-{theme_name}-small.svg")), small)?;
+    }
+    Ok(())
 }
 
 /// Sets the poster's size and theme, and pauses the scenario at [`POSTER_TIME`].
@@ -118,48 +114,6 @@ fn poster(player: &mut Player, size: (f32, f32), theme: Theme) -> String {
     }
     let document = player.timeline().document();
     scene::svg::paint(&list, player.view(), &document.title, &document.summary)
-}
-
-fn difficulty_label(name: &str) -> (&'static str, &'static str) {
-    match difficulty(name) {
-        Some(Difficulty::Beginner) => ("1", "beginner"),
-        Some(Difficulty::Advanced) => ("3", "advanced"),
-        Some(Difficulty::Intermediate) | None => ("2", "intermediate"),
-    }
-}
-
-fn poster_html(name: &str, root: &str) -> String {
-    format!(
-        "<picture><source media=\"(prefers-color-scheme: dark)\" srcset=\"{root}posters/{name}-dark-small.svg\" />\
-         <img src=\"{root}posters/{name}-light-small.svg\" alt=\"\" width=\"480\" height=\"300\" loading=\"lazy\" /></picture>"
-    )
-}
-
-/// Returns the HTML of a scenario's gallery card.
-fn card_html(player: &Player, name: &str, order: usize) -> String {
-    let document = player.timeline().document();
-    let (number, level) = difficulty_label(name);
-    let indices = |is_wanted: fn(&LessonStep) -> bool| {
-        let steps = document.guided_steps().iter().enumerate().filter(|(_, step)| is_wanted(step));
-        steps.map(|(index, _)| index.to_string()).collect::<Vec<_>>().join(" ")
-    };
-    let challenges = indices(|step| step.challenge.is_some());
-    // Progress in an exercise is stored like that in a lesson of one step.
-    let (steps, read) = match document.exercise {
-        Some(_) => ("0".to_owned(), "Read the task"),
-        None => (indices(|step| step.result.is_some()), "Read the lesson"),
-    };
-    format!(
-        "        <li class=\"card\" data-name=\"{name}\" data-level=\"{number}\" data-order=\"{order}\" \
-         data-steps=\"{steps}\" data-challenges=\"{challenges}\">\n          \
-         <a class=\"stage\" href=\"./#1.{name}\">{}<h3>{}</h3></a>\n          \
-         <p>{}</p>\n          \
-         <p class=\"meta\"><span class=\"level\">{level}</span> <a href=\"s/{name}/\">{read}</a></p>\n        \
-         </li>\n",
-        poster_html(name, ""),
-        Escaped(&document.title),
-        Escaped(&document.summary),
-    )
 }
 
 /// Returns a scenario's static page, which serves link previews and can be read without running the simulation.
@@ -190,6 +144,7 @@ fn scenario_page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]
         .replace("{title}", &Escaped(&document.title).to_string())
         .replace("{summary}", &Escaped(&document.summary).to_string())
         .replace("{name}", name)
+        .replace("{start}", &gallery::start_link(document))
         .replace("{open}", open)
         .replace("{purpose}", purpose)
         .replace("{held}", &list("Properties", properties.collect()))

@@ -132,6 +132,8 @@ pub struct EmbedOptions {
     links_with_state: [String; 3],
     /// The URL of an animation of the embedded moment.
     poster: Option<String>,
+    /// Whether it is a lesson step with its question.
+    is_question: bool,
 }
 
 impl EmbedOptions {
@@ -167,6 +169,7 @@ impl EmbedOptions {
             links: links(false),
             links_with_state: links(true),
             poster: None,
+            is_question: false,
         }
     }
 
@@ -178,6 +181,12 @@ impl EmbedOptions {
         Some(Time(end.0.next_multiple_of(Micros::secs(1).0)))
     }
 
+    pub(crate) fn height_in_pixels(&self) -> &'static str {
+        /// In an article's column, a step has its text below its pictures.
+        const QUESTION_HEIGHT: &str = "720";
+        if self.is_question { QUESTION_HEIGHT } else { choice_label(self.height) }
+    }
+
     fn link(&self) -> &str {
         let links = if self.content == EmbedContent::Both { &self.links_with_state } else { &self.links };
         &links[self.begins as usize]
@@ -186,6 +195,7 @@ impl EmbedOptions {
     /// Returns the names and values of the options that differ from their defaults.
     fn non_default_options(&self) -> Vec<(&'static str, String)> {
         let options = [
+            ("lesson", self.is_question.then(|| "1".to_owned())),
             ("autoplay", matches!(self.runs, AutoplayMode::Asked).then(|| "0".to_owned())),
             ("theme", (self.light != EmbedTheme::Page).then(|| choice_label(self.light).to_owned())),
             (
@@ -216,7 +226,7 @@ impl EmbedOptions {
 
     /// Returns the snippet. `page_url` is the app's URL.
     pub fn code(&self, page_url: &str) -> String {
-        let (link, height) = (link::address(page_url, self.link()), choice_label(self.height));
+        let (link, height) = (link::address(page_url, self.link()), self.height_in_pixels());
         let title = format!("{}, running", self.title);
         let poster = self.poster.iter().map(|poster| ("poster", poster.clone()));
         let (link_text, title_text) = (Escaped(&link), escape_attribute(&title));
@@ -272,9 +282,11 @@ fn write_link(player: &Player, at: Option<Time>, digest: Option<u64>, with_state
     let (moment, display) = player.share();
     let cursor = at.map_or(Cursor::default(), |at| Cursor { at, steps: None });
     let views = player.views().iter().chain(with_state.then_some(&ViewKind::State));
-    let views = views.map(|kind| kind.name().to_owned()).collect();
-    // An embed keeps playing, and has no lesson.
-    let display = ViewState { digest, views, step: None, playing: true, ..display };
+    // An embed keeps playing. Of a lesson, it has only the picture of the guided screen.
+    let views = views.map(|kind| kind.name()).chain(player.is_guided().then_some(link::GUIDED_VIEW));
+    let views = views.chain(player.is_following().then_some(link::FOLLOW_VIEW)).map(str::to_owned).collect();
+    let step = display.step.filter(|_| player.is_guided());
+    let display = ViewState { digest, views, step, playing: true, ..display };
     link::write(&Moment { cursor, ..moment }, &display).fragment
 }
 

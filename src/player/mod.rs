@@ -56,9 +56,9 @@ pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
 pub use panels::comparison::{ComparisonModel, comparison, comparison_sides};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use panels::fault_bars::{FaultBar, fault_bars};
-#[cfg(target_arch = "wasm32")]
-pub(crate) use panels::guide::is_button_below;
 pub use panels::guide::{GuideModel, ResultModel, guide, guide_parameters, guide_tools};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use panels::guide::{is_button_below, missed_goals};
 pub use panels::inspector::{InboxItem, InspectorModel, NodeLogEntry, RelatedItem, inspector};
 pub use panels::keys::{charts_key, key_action, space_time_key, trace_key};
 pub use panels::lesson::{
@@ -89,10 +89,12 @@ pub use queries::comparison::{MetricComparison, compare_metrics, compare_verdict
 pub use queries::comparison_rows::{ComparisonRow, format_change};
 pub(crate) use queries::outcome::seeds_note;
 pub use queries::properties::{MAX_LISTED_VIOLATIONS, PropertyResult, ViolationModel};
+pub(crate) use queries::step_panels::PanelPlace;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use queries::{comparison_rows::comparison_rows, seeds::SeedResult};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use queries::{outcome::Outcome, outcome::SIDE_LETTERS, paired_charts::PairedChart};
+pub(crate) use text::{keep_units, shape_class};
 
 pub use crate::link::MAX_BOOKMARKS;
 

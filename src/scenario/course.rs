@@ -1,8 +1,6 @@
 //! The one path through the lessons and exercises, from `static/course.toml`.
 
-use super::exercises;
-
-#[cfg_attr(target_arch = "wasm32", expect(dead_code, reason = "only the gallery shows the question"))]
+#[cfg_attr(target_arch = "wasm32", expect(dead_code, reason = "only the gallery shows the chapters"))]
 pub(crate) struct Chapter {
     pub title: &'static str,
     /// What its lessons answer.
@@ -24,10 +22,11 @@ pub(crate) fn chapter_of(name: &str) -> Option<(usize, &'static Chapter)> {
 
 /// Returns what follows a lesson. An exercise that is a side trip leads to the next exercise, and any other side trip
 /// back to the gallery.
+#[cfg(any(target_arch = "wasm32", test))]
 pub(crate) fn next_after(name: &str) -> Option<&'static str> {
     match chapter_of(name) {
         Some(_) => lessons().skip_while(|other| *other != name).nth(1),
-        None => exercises().skip_while(|other| *other != name).nth(1),
+        None => super::exercises().skip_while(|other| *other != name).nth(1),
     }
 }
 

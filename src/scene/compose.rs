@@ -22,6 +22,16 @@ impl DisplayList {
         self.over.append(&other.over, origin);
         self.ground_key = self.ground_key.rotate_left(1).wrapping_add(other.ground_key);
     }
+
+    /// Replaces this list with another, moved to `origin`. Its labels remain labels, which an SVG moves smoothly.
+    pub(crate) fn copy_moved(&mut self, other: &DisplayList, origin: Point) {
+        self.clear();
+        self.append(other, origin, 0);
+        self.ground_key = other.ground_key;
+        self.tags_from = other.tags_from;
+        self.tags.clone_from(&other.tags);
+        self.tags.iter_mut().for_each(|tag| tag.at = Point::new(tag.at.x + origin.x, tag.at.y + origin.y));
+    }
 }
 
 impl Layer {

@@ -100,6 +100,7 @@ fn mount(app: RunningApp, settings: &Settings, language: Language, has_poster: b
     let Some(root) = document().get_element_by_id("app") else { return };
     let session = app.session.clone();
     let clicked = has_poster.then(|| services::continue_from_poster(&session, app.services.embed.end())).flatten();
+    services::repeat_early_input(&session);
     root.set_inner_html("");
     if settings.embed {
         body().set_class_name("embed");

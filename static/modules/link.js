@@ -12,6 +12,7 @@ const VIEW_WORD = /^view~(state|space-time|log|trace|charts)$/;
  * @property {string} [name] the built-in scenario; absent if the link has its own document
  * @property {boolean} isStart whether it plays the scenario as written, from its start
  * @property {boolean} isPlain whether it also says nothing else, so that the app opens the lesson
+ * @property {number} [step] the lesson step, counted from 1, if it names one and says nothing else
  */
 
 /**
@@ -54,5 +55,7 @@ export async function summarize(fragment) {
   }
   const [, name, rest = ""] = /^1[.~]([\w-]+)(.*)/s.exec(link) ?? [];
   const words = rest.split(".").filter((word) => word && !NEUTRAL_WORD.test(word));
+  const step = Number(/^step~(\d+)$/.exec(words.join("."))?.[1]);
+  if (step) return { name, isStart: step === 1, isPlain: step === 1, step };
   return { name, isStart: words.every((word) => VIEW_WORD.test(word)), isPlain: words.length === 0 };
 }

@@ -25,6 +25,7 @@
       const empty = [...shelf.children].every((card) => card.hidden);
       shelf.hidden = shelf.previousElementSibling.hidden = empty;
     }
+    if (level) document.querySelector(".side-trips").open = true;
     document.querySelector(".none").hidden = found.length > 0;
     told.textContent = found.length === cards.length ? "" : filled("{shown} of {all}", { shown: found.length, all: cards.length });
   };

@@ -3,6 +3,7 @@
 
 import { hasCachedApp } from "../modules/cache.js";
 import { showFailure } from "../modules/failure.js";
+import { loadStep, showStep } from "../modules/first-step.js";
 import { summarize } from "../modules/link.js";
 import { builtInPosters, Poster } from "../modules/poster.js";
 
@@ -10,6 +11,7 @@ import { builtInPosters, Poster } from "../modules/poster.js";
 const HEAD_START_MS = 400;
 
 const builtIn = /** @type {HTMLScriptElement | null} */ (document.querySelector("script[data-scenarios]"))?.dataset.scenarios?.split(" ") ?? [];
+const { search: version } = new URL(/** @type {HTMLScriptElement} */ (document.currentScript).src);
 const query = new URLSearchParams(location.search);
 const isEmbed = query.get("embed") === "1";
 const loadingScreen = /** @type {HTMLElement} */ (document.getElementById("boot"));
@@ -19,19 +21,42 @@ const theme = ["light", "dark"].find((name) => name === query.get("theme")) ?? s
 /** @type {() => import("../modules/poster.js").PosterState | undefined} */
 let currentState = () => undefined;
 
-/** Returns whether a plain link opens the lesson (src/ui/services/mode.rs). */
-function opensLesson() {
-  if (isEmbed) return query.get("lesson") === "1";
+/**
+ * Returns a stored setting, or null where the browser denies storage.
+ * @param {string} key
+ */
+function stored(key) {
   try {
-    return localStorage.getItem("faultline.mode") !== "all-controls";
+    return localStorage.getItem(key);
   } catch {
-    return true;
+    return null;
   }
+}
+
+/**
+ * Returns whether a link opens the lesson (src/ui/services/mode.rs).
+ * @param {import("../modules/link.js").LinkSummary} link
+ */
+function opensLesson({ isPlain, step }) {
+  if (isEmbed) return query.get("lesson") === "1" && (isPlain || Boolean(step));
+  return Boolean(step) || (isPlain && stored("faultline.mode") !== "all-controls");
+}
+
+/**
+ * Shows the question of a step, unless the app is in another language or has already started.
+ * @param {string} name
+ * @param {number} step counted from 1
+ */
+async function showQuestion(name, step) {
+  if (!/^en/.test(query.get("lang") ?? stored("faultline.language") ?? "en")) return;
+  const html = await loadStep(name, step, version);
+  if (html && loadingScreen.isConnected) showStep(loadingScreen, html, isEmbed);
 }
 
 /** Resolves when the poster has arrived, or there is none. */
 async function showPoster() {
-  const { name, isStart, isPlain } = await summarize(location.hash);
+  const link = await summarize(location.hash);
+  const { name, isStart, step = 1 } = link;
   if (!name || !builtIn.includes(name) || query.has("src")) return;
   window.faultlineFirstScenario = name;
   // <faultline-figure> shows the poster itself, and an app that is cached starts too soon for one.
@@ -41,8 +66,11 @@ async function showPoster() {
   const navigation = /** @type {PerformanceNavigationTiming | undefined} */ (performance.getEntriesByType("navigation")[0]);
   const mayResume = parent === window && navigation?.type !== "navigate";
   const isSameRun = isStart && !mayResume && !(isEmbed && (query.get("t") || query.get("speed")));
-  const isLesson = isPlain && opensLesson();
+  const isLesson = opensLesson(link);
   loadingScreen.classList.toggle("has-lesson", isLesson);
+  const question = isLesson && !mayResume ? showQuestion(name, step) : undefined;
+  // Only the first step has a poster.
+  if (isLesson && step > 1) return question;
   const poster = new Poster(/** @type {HTMLElement} */ (document.getElementById("boot-poster")));
   const isStill = isEmbed && query.get("autoplay") === "0";
   poster.show(builtInPosters("", name, { isSameRun, isLesson, width: innerWidth, theme }), { isStill });
@@ -53,10 +81,11 @@ async function showPoster() {
     poster.remove();
   });
   app.observe(/** @type {HTMLElement} */ (loadingScreen.parentElement), { childList: true });
-  await loadingScreen.querySelector("img")?.decode();
+  await Promise.all([question, loadingScreen.querySelector("img")?.decode()]);
 }
 
 loadingScreen.style.colorScheme = theme;
+
 loadingScreen.classList.toggle("embedded", isEmbed);
 const headStart = new Promise((resolve) => setTimeout(resolve, HEAD_START_MS));
 window.faultlinePosterShown = Promise.race([showPoster().catch(() => {}), headStart]);

@@ -1,4 +1,4 @@
-// Shows the reader's progress on the gallery's cards, and links to the next step. src/ui/services/progress.rs stores it.
+// Shows the reader's progress on the gallery's cards, and where the course continues. src/ui/services/progress.rs stores it.
 (() => {
   /** The number of tasks that each lesson had before it was guided. `faultline.lessons` counts those. */
   const TASK_COUNTS = /** @type {Record<string, number>} */ ({
@@ -36,38 +36,54 @@
   const indices = (list) => (list ?? "").split(" ").filter(Boolean).map(Number);
 
   /**
-   * Returns what to say about a lesson, and the index of the step to continue with unless it is done.
+   * Returns what to say about a lesson, whether it was begun, and the step after the furthest one that was finished.
    * @param {HTMLElement} card
-   * @returns {{ labels: string[], next?: number }}
+   * @returns {{ labels: string[], isBegun: boolean, next?: number }}
    */
   function progressOf(card) {
     const name = card.dataset.name ?? "";
-    const finished = stored("faultline.steps")[name];
-    const isFinished = (/** @type {number} */ step) => Array.isArray(finished) && finished.includes(step);
+    const list = stored("faultline.steps")[name];
+    const finished = Array.isArray(list) ? list.filter(Number.isInteger) : [];
+    const isFinished = (/** @type {number} */ step) => finished.includes(step);
     const [steps, challenges] = [indices(card.dataset.steps), indices(card.dataset.challenges)];
-    const [did, next] = [steps.filter(isFinished).length, steps.find((step) => !isFinished(step))];
+    const did = steps.filter(isFinished).length;
+    // A step that the reader has skipped does not hold the course back.
+    const next = steps.find((step) => step > Math.max(-1, ...finished));
     const tasks = Number(stored("faultline.lessons")[name]) || 0;
+    const isBegun = finished.length > 0 || tasks > 0;
     const solved = challenges.length > 0 && challenges.every(isFinished) ? [format("★ challenge solved")] : [];
-    if (next === undefined || tasks >= TASK_COUNTS[name]) return { labels: [format("✓ done"), ...solved] };
-    if (did > 0) return { labels: [format("{did} of {tasks} done", { did, tasks: steps.length }), ...solved], next };
-    return { labels: tasks > 0 ? [format("{did} of {tasks} done", { did: tasks, tasks: TASK_COUNTS[name] })] : [], next: 0 };
+    if (did === steps.length || tasks >= TASK_COUNTS[name]) return { labels: [format("✓ done"), ...solved], isBegun };
+    if (did > 0) return { labels: [format("{did} of {tasks} done", { did, tasks: steps.length }), ...solved], isBegun, next };
+    return { labels: tasks > 0 ? [format("{did} of {tasks} done", { did: tasks, tasks: TASK_COUNTS[name] })] : [], isBegun, next };
+  }
+
+  /**
+   * Points the button at the first open step from the furthest lesson that was begun.
+   * @param {HTMLElement[]} cards
+   */
+  function showContinue(cards) {
+    // A search reorders the cards, so their place in the course is written on them.
+    const course = cards.filter((card) => card.dataset.order).sort((a, b) => Number(a.dataset.order) - Number(b.dataset.order));
+    const furthest = course.findLastIndex((card) => progressOf(card).isBegun);
+    const ahead = [...course.slice(Math.max(furthest, 0)), ...course];
+    const current = ahead.find((card) => progressOf(card).next !== undefined);
+    cards.forEach((card) => card.classList.toggle("current", card === current));
+    const button = /** @type {HTMLAnchorElement} */ (document.querySelector(".hero .next"));
+    button.hidden = !current;
+    if (!current) return;
+    const start = current.querySelector(".stage")?.getAttribute("href") ?? "";
+    button.href = start.replace("step~1", `step~${(progressOf(current).next ?? 0) + 1}`);
+    button.textContent = furthest < 0 ? format("Start the course") : `${format("Continue:")} ${current.querySelector("h3")?.textContent}`;
   }
 
   function show() {
-    const link = /** @type {HTMLAnchorElement} */ (document.querySelector(".hero .next"));
-    link.hidden = true;
-    // A search reorders the cards, so their place in the course is written on them.
     const cards = /** @type {HTMLElement[]} */ ([...document.querySelectorAll(".card")]);
-    for (const card of cards.sort((a, b) => Number(a.dataset.order) - Number(b.dataset.order))) {
-      const { labels, next } = progressOf(card);
+    for (const card of cards) {
       card.querySelectorAll(".done").forEach((label) => label.remove());
       const badge = (/** @type {string} */ textContent) => Object.assign(document.createElement("span"), { className: "done", textContent });
-      card.querySelector(".meta")?.append(...labels.map(badge));
-      if (next === undefined || !link.hidden) continue;
-      link.hidden = false;
-      link.href = next > 0 ? `./#1~${card.dataset.name}.step~${next + 1}.end` : `./#1.${card.dataset.name}`;
-      link.textContent = `${format("Next:")} ${card.querySelector("h3")?.textContent}`;
+      card.querySelector(".meta")?.append(...progressOf(card).labels.map(badge));
     }
+    showContinue(cards);
   }
 
   window.faultlineShowProgress = show;

@@ -1,6 +1,6 @@
 //! Plays a step on a virtual 60 Hz clock, as the app does, and measures how long each label stays on the screen.
 
-use crate::player::{Action, Player, StepPhase, guide};
+use crate::player::{Action, PanelPlace, Player, StepPhase, guide};
 use crate::scene::{DisplayList, Insets, Point, reading_seconds};
 use crate::sim::RecordId;
 use crate::views::ViewKind;
@@ -10,11 +10,6 @@ pub const FRAME_RATE: u32 = 60;
 pub const MAX_SECONDS: u32 = 300;
 /// A label that moves farther in one frame has jumped, in pixels.
 const MAX_MOVE: f32 = 24.0;
-/// The share of the screen that the app gives to a step's panels, on a wide screen and on a phone: beside the canvas,
-/// beside cards, and in the middle.
-const PANEL_SHARES: (f32, f32) = (0.38, 0.44);
-const BESIDE_CARDS_SHARES: (f32, f32) = (0.315, 0.32);
-const CENTER_SHARES: (f32, f32) = (0.565, 0.545);
 /// The app leaves this much room above the nodes for the step's button, on a canvas at least this high.
 const TOP_MARGIN: (f32, f32) = (24.0, 400.0);
 const PHONE_WIDTH: f32 = 480.0;
@@ -54,14 +49,10 @@ impl Film {
     /// `size` is that of the canvas and the panels together.
     pub fn new(mut player: Player, size: (f32, f32)) -> Film {
         let has_view = player.screen().is_some_and(|screen| screen.view.is_some());
-        let shares = match player.guided_step().and_then(|step| step.story.as_ref()) {
-            Some(story) if story.center.is_some() => CENTER_SHARES,
-            Some(story) if story.cards.is_some() => BESIDE_CARDS_SHARES,
-            _ => PANEL_SHARES,
-        };
+        let place = player.guided_step().map_or(PanelPlace::Beside, PanelPlace::of);
         let beside_panels = match size.0 < PHONE_WIDTH {
-            true => (size.0, size.1 * (1.0 - shares.1)),
-            false => (size.0 * (1.0 - shares.0), size.1),
+            true => (size.0, size.1 * (1.0 - place.share(true))),
+            false => (size.0 * (1.0 - place.share(false)), size.1),
         };
         // A panel leaves the side once there is room for its cards.
         let mut canvas_size = size;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::player::{Action, ChartModel, Player, ResultModel, StepPhase, StoryAction, TextSpan};
-use crate::player::{guide, guide_tools, parse_markup, scenario_charts};
+use crate::player::{guide, guide_parameters, guide_tools, parse_markup, scenario_charts};
 use crate::scenario::{Document, LessonStep, SimAction};
 use crate::scene::Target;
 use crate::sim::{Micros, NodeId};
@@ -48,6 +48,9 @@ pub fn check(document: &Rc<Document>, index: usize, size: (f32, f32), findings: 
         step.texts().into_iter().filter(move |(path, _)| is_after(path) == after && !path.starts_with("takeaways"))
     };
     check_texts(&film.player, step, texts(false), findings);
+    if step.challenge.is_some() {
+        check_options(&film.player, findings);
+    }
     if step.result.is_none() {
         return;
     }
@@ -76,6 +79,16 @@ pub fn check(document: &Rc<Document>, index: usize, size: (f32, f32), findings: 
     check_texts(&player, step, texts(true), findings);
     if step.live_challenge().is_some() {
         check_solution(document, index, player.timeline().reader_actions(), findings);
+    }
+}
+
+/// Checks that the controls of a challenge do not say which option is wrong.
+fn check_options(player: &Player, findings: &mut Findings) {
+    for model in guide_parameters(player) {
+        let mut texts = [&*model.title, &model.field.help].into_iter().chain(model.field.choices.iter().copied());
+        if texts.any(|text| text.to_lowercase().contains("injected bug")) {
+            findings.advice.push(format!("the help of “{}” calls an option an injected bug", model.title));
+        }
     }
 }
 

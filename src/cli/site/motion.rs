@@ -14,8 +14,8 @@ use crate::scene::svg::StillFrame;
 const VARIANTS: [(&str, bool, (f32, f32)); 4] = [
     ("run", false, (680.0, 425.0)),
     ("run-narrow", false, (360.0, 460.0)),
-    ("lesson", true, (1_000.0, 700.0)),
-    ("lesson-narrow", true, (390.0, 520.0)),
+    ("lesson", true, (960.0, 710.0)),
+    ("lesson-narrow", true, (390.0, 470.0)),
 ];
 
 /// Writes `motion/NAME/VARIANT.svg` for every built-in scenario.

@@ -86,8 +86,8 @@ impl Player {
     /// A reader who prefers all controls gets the lesson only from a link to a step.
     pub fn offer_lesson(&mut self, prefers_all_controls: bool) {
         if self.is_pristine && !self.timeline.document().guided_steps().is_empty() {
-            self.guide.is_focused = !prefers_all_controls;
-            if self.guide.is_focused || self.lesson.step() > 0 {
+            self.guide.is_focused = !prefers_all_controls || self.has_step_link;
+            if self.guide.is_focused {
                 self.enter_step(self.lesson.step(), None, &[]);
             }
         }

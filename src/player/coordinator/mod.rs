@@ -15,6 +15,7 @@ mod frame;
 mod guide;
 mod open;
 mod replace;
+mod share_step;
 mod story;
 #[cfg(any(target_arch = "wasm32", test))]
 mod takeover;
@@ -52,7 +53,7 @@ use super::parts::{
     LinkedViews, Narrator, Notice, Notices, Playback, SearchSession, Seeker, Viewport, Workspace, user_actions,
 };
 use super::queries;
-use super::queries::step_panels::StepPanels;
+use super::queries::step_panels::{PanelPlace, StepPanels};
 
 /// A simulation run and the state of the UI around it.
 ///
@@ -94,6 +95,8 @@ pub struct Player {
     is_modified: bool,
     /// Whether the player was opened with nothing but a scenario and perhaps a lesson step.
     is_pristine: bool,
+    /// Whether the link that opened it names a lesson step.
+    has_step_link: bool,
     /// Whether anything has changed since the last frame.
     dirty: bool,
 }
@@ -578,7 +581,7 @@ impl Player {
     /// Returns a message if the interval is empty or needs more than [`MAX_FRAMES`](super::MAX_FRAMES) frames.
     pub fn animation(&self, spec: AnimationSpec) -> Result<Animation, String> {
         let mut composer = self.image_composer(spec.view, spec.size);
-        composer.set_default_caption(&self.timeline.document().title);
+        composer.set_default_caption(&self.run_title());
         let pinned = self.pinned().zip(self.pair_composer(spec.view, spec.size));
         let has_canvas = matches!(spec.view, None | Some(ViewKind::Both)) && spec.from < spec.to;
         let story = has_canvas.then(|| self.story_for_export(spec.from, spec.to)).flatten();
@@ -599,11 +602,9 @@ impl Player {
     }
 
     fn image_composer(&self, view: Option<ViewKind>, size: (f32, f32)) -> ImageComposer {
-        let mut composer = ImageComposer::new(view, size, &self.caption, &self.viewport, &self.views);
-        if let Some(screen) = self.screen().filter(|_| !self.step_panels().is_empty()) {
-            composer.show_step(self.templates_of(&screen.hidden));
-        }
-        composer
+        let step = self.guided_step().zip(self.screen()).filter(|_| !self.step_panels().is_empty());
+        let step = step.map(|(step, screen)| (PanelPlace::of(step), self.templates_of(&screen.hidden)));
+        ImageComposer::new(view, size, &self.caption, (&self.viewport, &self.views), step)
     }
 
     /// Returns the digest that the run had at an earlier time.

@@ -182,6 +182,7 @@ impl Player {
         player.restore_guide(&link.shown);
         player.restore_request(&link.shown, moment.cursor.at);
         player.is_pristine = link::is_initial_state(moment, &ViewState { step: None, ..link.shown.clone() });
+        player.has_step_link = link.shown.step.is_some();
         for note in &link.notes {
             player.notices.info(note);
         }
@@ -225,6 +226,7 @@ impl Player {
             caption: String::new(),
             is_modified: false,
             is_pristine: false,
+            has_step_link: false,
             dirty: true,
         };
         player.sync();

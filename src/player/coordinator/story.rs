@@ -79,8 +79,11 @@ impl Player {
                 return Some(Goal::Experiment(experiment.started_at().unwrap_or(now)));
             }
         }
-        let is_wanted =
-            self.playing() && !self.playback.is_backward() && self.has_auto_speed() && self.pacing_story().is_none();
+        let is_wanted = self.playing()
+            && !self.playback.is_backward()
+            && self.has_auto_speed()
+            && self.pacing_story().is_none()
+            && self.upcoming_action().is_none();
         let clip = self.clip.as_ref().filter(|clip| clip.contains(&now));
         is_wanted.then(|| clip.map_or(Goal::Passage(now), |clip| Goal::Clip(clip.start, clip.end)))
     }
@@ -117,7 +120,8 @@ impl Player {
             None => Time(now.0.saturating_add(self.playback.tick(seconds).0)),
         };
         let request = self.narrator.request.as_ref().map(|story| story.to).filter(|to| now < *to);
-        result.into_iter().chain(request).fold(until, Time::min)
+        let action = self.upcoming_action().filter(|at| now < *at);
+        result.into_iter().chain(request).chain(action).fold(until, Time::min)
     }
 
     /// Pauses when a frame that began at a time has reached the end of the followed request.
@@ -401,6 +405,8 @@ impl Player {
         (self.can_narrate() && !self.playback.is_chosen()).then_some(())?;
         let has_result = self.timeline.run().experiment().and_then(Experiment::outcome).is_some();
         let known = self.experiment_story().filter(covers).filter(|_| has_result).cloned();
+        let upcoming = || self.plan_now(Goal::Experiment(self.upcoming_action().filter(|at| *at < to)?));
+        let known = known.or_else(|| upcoming().filter(|story| story.hold.is_some()));
         // A poster shows the passage with which the live run opens.
         let opening = || self.plan_now(Goal::Passage(from)).filter(|story| story.to == to);
         known.or_else(opening).or_else(|| self.plan_now(Goal::Clip(from, to)))

@@ -1,7 +1,7 @@
 //! Continues the live run from the poster that played until the simulator had loaded.
 
 use crate::player::action::StateMode;
-use crate::player::export::animation::AnimationSpec;
+use crate::player::export::animation::{AnimationSpec, held_seconds};
 use crate::scene::{DisplayList, Target};
 use crate::sim::Time;
 use crate::story::Pace;
@@ -42,10 +42,14 @@ impl Player {
         let pace = story.as_ref().map_or_else(|| Pace::constant(self.speed()), |story| story.pace.clone());
         // A loop has whole frames.
         let frames = pace.seconds_between(spec.from, spec.to) * f64::from(spec.rate);
-        let loop_seconds = libm::floor(frames + 1e-6) / f64::from(spec.rate);
+        let held = story.as_ref().map_or(0.0, |story| held_seconds(story, &spec));
+        let loop_seconds = libm::floor(frames + 1e-6) / f64::from(spec.rate) + held;
         if self.playing() && loop_seconds > 0.0 && poster.seconds > 0.0 {
-            self.narrator.passage = story;
-            self.seek_unclamped(pace.time_at(pace.seconds_at(spec.from) + poster.seconds % loop_seconds));
+            let at = pace.time_at(pace.seconds_at(spec.from) + poster.seconds % loop_seconds);
+            // Playback must reach a result to stop at it.
+            let last = story.as_ref().filter(|_| held > 0.0).map_or(at, |story| Time(story.to.0.saturating_sub(1)));
+            self.narrator.passage = story.filter(|story| story.hold.is_none());
+            self.seek_unclamped(at.min(last));
         }
         // The poster of a comparison has another layout, so a click in it only starts the embed. So it does
         // with code, whose replay can take too long to wait for.

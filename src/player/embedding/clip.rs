@@ -31,10 +31,21 @@ impl EmbedOptions {
         EmbedOptions { links: other.links.clone(), links_with_state: other.links_with_state.clone(), ..self.clone() }
     }
 
+    /// Returns these options for the open step with its question, in place of a clip.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn asking(&self, player: &Player) -> Option<EmbedOptions> {
+        let (moment, display) = player.share_question()?;
+        let links = std::array::from_fn(|_| crate::link::write(&moment, &display).fragment);
+        let EmbedOptions { form, runs, light, .. } = *self;
+        Some(EmbedOptions { form, runs, light, links, is_question: true, ..EmbedOptions::new(player) })
+    }
+
     /// Returns whether the snippet can have a poster, and the site has none of this embed.
     pub(crate) fn needs_poster(&self) -> bool {
         let is_plain = self.builtin_name.as_ref().is_some_and(|name| self.link().strip_prefix("1.") == Some(name));
-        self.form != SnippetFormat::Frame && (!is_plain || self.end.is_some() || self.content != EmbedContent::Canvas)
+        self.form != SnippetFormat::Frame
+            && !self.is_question
+            && (!is_plain || self.end.is_some() || self.content != EmbedContent::Canvas)
     }
 
     pub(crate) fn set_poster(&mut self, url: Option<String>) {

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use crate::link::BaselineRun;
 use crate::player::parts::{Pacer, Playback, SEEK_STEPS_PER_FRAME, build_timeline};
 use crate::player::queries::narration::Shot;
+use crate::player::queries::result;
 use crate::scene::DisplayList;
 use crate::sim::{Micros, Time, format_time};
 use crate::story::{Pace, Story};
@@ -30,6 +31,12 @@ pub fn playback_time(seconds: f64, speed: f64) -> Micros {
     Micros::from_f64(seconds * speed * 1e6)
 }
 
+/// Returns how long an animation shows the evidence at its end, in seconds. That is 0 unless it reaches a step's result.
+pub(in crate::player) fn held_seconds(story: &Story, spec: &AnimationSpec) -> f64 {
+    const HOLD_SECONDS: f64 = 4.0;
+    if story.hold.is_some() && story.to == spec.to { HOLD_SECONDS } else { 0.0 }
+}
+
 /// The interval and format of an animation.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct AnimationSpec {
@@ -49,6 +56,10 @@ pub struct AnimationSpec {
 pub struct Animation {
     spec: AnimationSpec,
     frame_count: u32,
+    /// The number of the last frames, which show the evidence of a result.
+    held_frames: u32,
+    /// The run at the moment of that evidence, once it has been drawn.
+    evidence: Option<Timeline>,
     pace: Pace,
     story: Option<Rc<Story>>,
     timeline: Timeline,
@@ -67,7 +78,7 @@ impl Animation {
         spec: AnimationSpec,
         source: &Timeline,
         (speed, story): (f64, Option<Rc<Story>>),
-        composer: ImageComposer,
+        mut composer: ImageComposer,
         pinned: Option<(&Timeline, PairComposer)>,
     ) -> Result<Animation, String> {
         if spec.to <= spec.from {
@@ -92,9 +103,13 @@ impl Animation {
             Some((source, composer)) => Some((replay(source)?, composer)),
             None => None,
         };
+        let held_frames = story.as_ref().map_or(0, |story| (held_seconds(story, &spec) * f64::from(spec.rate)) as u32);
+        story.iter().for_each(|story| composer.feature(story.nodes()));
         Ok(Animation {
             spec,
-            frame_count: frames,
+            frame_count: frames + held_frames,
+            held_frames,
+            evidence: None,
             pace,
             story,
             playback: Playback::new(speed),
@@ -151,7 +166,8 @@ impl Animation {
     /// Draws a frame. Returns `None` while seeking to it, so that no call blocks for long; call it again to continue.
     pub fn draw(&mut self, frame: u32) -> Option<&DisplayList> {
         let clock = self.pace.seconds_at(self.spec.from) + f64::from(frame) / f64::from(self.spec.rate.max(1));
-        let at = self.pace.time_at(clock);
+        let is_held = self.held_frames > 0 && frame + self.held_frames >= self.frame_count;
+        let at = if is_held { self.spec.to } else { self.pace.time_at(clock) };
         let cursor = Cursor { at, steps: None };
         if self.seek_frame != Some(frame) {
             self.seek_frame = Some(frame);
@@ -168,11 +184,27 @@ impl Animation {
         if let Some((pinned, pair)) = &mut self.pinned {
             pair.draw([pinned, &self.timeline], &self.playback, &mut self.list);
             self.composer.draw_footer(&self.timeline, &mut self.list.over);
+        } else if is_held {
+            self.draw_evidence();
         } else {
             self.composer.follow_cursor();
             let shot = Shot { clock, story: self.story.as_deref(), ..Shot::plain(&self.pace, &self.timeline, false) };
-            self.composer.draw_shot(&self.timeline, &self.playback, &shot, &mut self.list);
+            self.composer.draw_shot(&self.timeline, None, &self.playback, &shot, &mut self.list);
         }
         Some(&self.list)
+    }
+
+    /// Draws what the app holds at a result. The timeline is at that result.
+    fn draw_evidence(&mut self) {
+        let Some((story, hold)) = self.story.as_deref().and_then(|story| Some((story, story.hold?))) else { return };
+        let shown = self.evidence.get_or_insert_with(|| {
+            let mut copy = self.timeline.copy_before(hold);
+            copy.advance(hold, u64::MAX);
+            copy
+        });
+        let proof =
+            self.timeline.run().experiment().and_then(|experiment| result::proof(experiment, &shown.run().world));
+        let shot = Shot { story: Some(story), proof: proof.as_ref(), ..Shot::plain(&self.pace, shown, true) };
+        self.composer.draw_shot(&self.timeline, Some(shown), &self.playback, &shot, &mut self.list);
     }
 }

@@ -5,9 +5,9 @@ use crate::model::state::Panel;
 use crate::player::parts::{LinkedViews, Playback, Viewport};
 use crate::player::queries::narration::Shot;
 use crate::player::queries::state_view;
-use crate::player::queries::step_panels::StepPanels;
+use crate::player::queries::step_panels::{PanelPlace, StepPanels};
 use crate::scene::{Anchor, ColorRole, DisplayList, Layer, Pen, Point, Target, Text, View, shorten, text_width};
-use crate::sim::format_time;
+use crate::sim::{NodeId, format_time};
 use crate::story::Pace;
 use crate::timeline::Timeline;
 use crate::views::{self, Rect, ViewKind};
@@ -18,6 +18,8 @@ const FOOTER_HEIGHT: f32 = 28.0;
 const CANVAS_WIDTH_SHARE: f32 = 0.62;
 /// The canvas's share of the height of such an image in portrait.
 const CANVAS_HEIGHT_SHARE: f32 = 0.52;
+/// A narrower image has a step's panels below its canvas.
+const NARROW_WIDTH: f32 = 480.0;
 /// The width of an image of the whole canvas, and the range of its height, in pixels.
 const CANVAS_IMAGE_WIDTH: f32 = 960.0;
 const CANVAS_IMAGE_HEIGHTS: (f32, f32) = (240.0, 600.0);
@@ -51,8 +53,10 @@ pub struct ImageComposer {
     views: LinkedViews,
     /// Chooses what the views focus on. The canvas draws no ring around it.
     selected: Option<Target>,
-    /// The templates of a guided screen's hidden groups. `None` shows every panel.
-    guided: Option<Vec<u32>>,
+    /// Where a guided screen has its panels, and the templates of its hidden groups. `None` shows every panel.
+    guided: Option<(PanelPlace, Vec<u32>)>,
+    /// The canvas, if it is not at the image's origin. Its labels keep their state from frame to frame.
+    canvas: DisplayList,
 }
 
 impl ImageComposer {
@@ -60,10 +64,10 @@ impl ImageComposer {
         subject: Option<ViewKind>,
         size: (f32, f32),
         caption: &str,
-        viewport: &Viewport,
-        views: &LinkedViews,
+        (viewport, views): (&Viewport, &LinkedViews),
+        guided: Option<(PanelPlace, Vec<u32>)>,
     ) -> Self {
-        let (canvas, _) = split_areas(subject, size);
+        let (canvas, _) = split_areas(subject, size, guided.as_ref().map(|(place, _)| *place));
         ImageComposer {
             subject,
             size,
@@ -71,13 +75,14 @@ impl ImageComposer {
             viewport: viewport.for_export((canvas.width, canvas.height)),
             views: views.clone(),
             selected: viewport.view().selected,
-            guided: None,
+            guided,
+            canvas: DisplayList::default(),
         }
     }
 
-    /// Shows only the panels of the guided step, without the groups of these templates.
-    pub fn show_step(&mut self, hidden: Vec<u32>) {
-        self.guided = Some(hidden);
+    /// Keeps the places of these nodes if they are removed.
+    pub fn feature(&mut self, nodes: Vec<NodeId>) {
+        self.viewport.set_featured(nodes);
     }
 
     /// Sets the caption unless there is one.
@@ -103,14 +108,27 @@ impl ImageComposer {
     /// Draws the run at its cursor. In a still image, messages show their direction.
     pub fn draw(&mut self, timeline: &Timeline, playback: &Playback, is_still: bool, list: &mut DisplayList) {
         let pace = Pace::constant(playback.speed());
-        self.draw_shot(timeline, playback, &Shot::plain(&pace, timeline, is_still), list);
+        self.draw_shot(timeline, None, playback, &Shot::plain(&pace, timeline, is_still), list);
     }
 
-    pub fn draw_shot(&mut self, timeline: &Timeline, playback: &Playback, shot: &Shot, list: &mut DisplayList) {
-        let (main, side) = split_areas(self.subject, self.size);
+    /// The canvas shows `held` if there is one. Plots still reach up to the cursor of `latest`.
+    pub fn draw_shot(
+        &mut self,
+        latest: &Timeline,
+        held: Option<&Timeline>,
+        playback: &Playback,
+        shot: &Shot,
+        list: &mut DisplayList,
+    ) {
+        let (main, side) = split_areas(self.subject, self.size, self.guided.as_ref().map(|(place, _)| *place));
+        let timeline = held.unwrap_or(latest);
         self.viewport.sync_cards(timeline);
         self.viewport.sync(&timeline.run().world);
         match self.subject {
+            None | Some(ViewKind::Both) if main.x > 0.0 => {
+                self.viewport.draw_shot(timeline, shot, &mut self.canvas);
+                list.copy_moved(&self.canvas, Point::new(main.x, main.y));
+            }
             None | Some(ViewKind::Both) => self.viewport.draw_shot(timeline, shot, list),
             Some(ViewKind::State) => list.clear(),
             Some(kind) => {
@@ -120,16 +138,16 @@ impl ImageComposer {
         }
         if let Some(area) = side {
             clear_area(&mut list.over, area);
-            views::state(&self.panels(timeline), area, None, &mut list.over, &mut Vec::new());
+            views::state(&self.panels(latest, held), area, None, &mut list.over, &mut Vec::new());
         }
         self.draw_footer(timeline, &mut list.over);
     }
 
     /// Returns the state view's panels.
-    fn panels(&self, timeline: &Timeline) -> Vec<Panel> {
-        let Some(hidden) = &self.guided else { return state_view::panels(timeline, self.selected) };
+    fn panels(&self, timeline: &Timeline, shown: Option<&Timeline>) -> Vec<Panel> {
+        let Some((_, hidden)) = &self.guided else { return state_view::panels(timeline, self.selected) };
         let has_cards = self.viewport.has_cards() && self.subject != Some(ViewKind::State);
-        StepPanels { timeline, shown: None, selected: self.selected, hidden, has_cards }.build()
+        StepPanels { timeline, shown, selected: self.selected, hidden, has_cards }.build()
     }
 
     pub fn draw_footer(&self, timeline: &Timeline, layer: &mut Layer) {
@@ -148,16 +166,27 @@ impl ImageComposer {
 }
 
 /// Returns the areas of the main view and of the state view, if the subject includes it.
-pub(super) fn split_areas(subject: Option<ViewKind>, (width, height): (f32, f32)) -> (Rect, Option<Rect>) {
+pub(super) fn split_areas(
+    subject: Option<ViewKind>,
+    (width, height): (f32, f32),
+    place: Option<PanelPlace>,
+) -> (Rect, Option<Rect>) {
     let area = Rect::from_size((width, height - FOOTER_HEIGHT));
+    let is_wide = width >= height && (place.is_none() || width >= NARROW_WIDTH);
+    let default = if is_wide { CANVAS_WIDTH_SHARE } else { CANVAS_HEIGHT_SHARE };
+    let canvas_share = place.map_or(default, |place| 1.0 - place.share(!is_wide));
     match subject {
         Some(ViewKind::State) => (area, Some(area)),
-        Some(ViewKind::Both) if width >= height => {
-            let x = (width * CANVAS_WIDTH_SHARE).round();
+        Some(ViewKind::Both) if is_wide && place == Some(PanelPlace::Center) => {
+            let x = (width * (1.0 - canvas_share)).round();
+            (area.slice_x(x, width), Some(area.slice_x(0.0, x)))
+        }
+        Some(ViewKind::Both) if is_wide => {
+            let x = (width * canvas_share).round();
             (area.slice_x(0.0, x), Some(area.slice_x(x, width)))
         }
         Some(ViewKind::Both) => {
-            let y = (area.height * CANVAS_HEIGHT_SHARE).round();
+            let y = (area.height * canvas_share).round();
             (Rect { height: y, ..area }, Some(Rect { y, height: area.height - y, ..area }))
         }
         _ => (area, None),

@@ -67,7 +67,7 @@ impl PairComposer {
     /// Draws both runs at their cursors, and leaves room for the footer.
     pub fn draw(&mut self, sides: [&Timeline; 2], playback: &Playback, list: &mut DisplayList) {
         list.clear();
-        let (main, results) = split_areas(self.subject, self.size);
+        let (main, results) = split_areas(self.subject, self.size, None);
         match self.subject {
             Some(ViewKind::State) => {}
             Some(ViewKind::Charts) => self.draw_charts(sides, playback, Sheet { list, area: main }),

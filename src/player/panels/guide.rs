@@ -183,6 +183,16 @@ fn describe_solution(player: &Player) -> String {
     actions.iter().map(|action| action.describe_for(timeline.document())).collect::<Vec<_>>().join("; ")
 }
 
+/// Returns the goals that the latest attempt at a challenge has missed, as sentences.
+#[cfg(any(target_arch = "wasm32", test))]
+pub(crate) fn missed_goals(player: &Player) -> Vec<String> {
+    let goals = player.timeline().run().experiment().map(crate::player::queries::result::goals).unwrap_or_default();
+    let missed = goals
+        .into_iter()
+        .filter_map(|readout| Some((readout.goal.filter(|goal| !goal.is_met)?, readout.label, readout.value)));
+    missed.map(|(goal, label, value)| tr!("{label}: {value} (goal: {})", goal.target)).collect()
+}
+
 /// Returns the parameters that the open step shows, in its order.
 pub fn guide_parameters(player: &Player) -> Vec<ParameterModel> {
     let (document, all) = (player.timeline().document(), parameters(player));
@@ -212,4 +222,21 @@ fn offered_entry(entry: MenuEntry, experiment: &Experiment, world: &World) -> Op
         _ => None,
     };
     Some(MenuEntry { idle: entry.idle.or(refusal.map(str::to_owned)), ..entry })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::player::{GuideAction, StoryAction};
+
+    #[test]
+    fn a_failed_attempt_names_only_the_goals_that_it_missed() {
+        let mut player = Player::from_link("1~lease.step~6.end", true).expect("a valid link");
+        player.offer_lesson(false);
+        player.dispatch(Action::Guide(GuideAction::Act));
+        player.dispatch(Action::Story(StoryAction::SkipToResult));
+        while player.frame(0.1) {}
+        let missed = missed_goals(&player);
+        assert!(matches!(&missed[..], [goal] if goal.ends_with("(goal: 0)")), "{missed:?}");
+    }
 }

@@ -20,7 +20,7 @@ pub struct ShareOption {
     pub shown: ViewState,
 }
 
-/// Returns the ways to share: paused at the cursor, with a short lead-in, from the start, and the scenario alone. Only
+/// Returns the ways to share: a guided step's question and its result, then paused at the cursor, with a short lead-in, from the start, and the scenario alone. Only
 /// the last applies to an untouched run at its beginning.
 pub fn share_options(player: &Player) -> Vec<ShareOption> {
     let (moment, display) = player.share();
@@ -30,6 +30,18 @@ pub fn share_options(player: &Player) -> Vec<ShareOption> {
         Moment { seed: document.seed, document, settings: Vec::new(), acts: Vec::new(), cursor: Cursor::default() };
     let to = format_time(at);
     let mut options = Vec::new();
+    let of_step = [
+        (
+            "Let them guess first",
+            "Opens this step with its question, and no answer.",
+            player.share_question().filter(|_| !player.is_following()),
+        ),
+        ("Show the result", "Plays your run from just before the action.", player.share_result()),
+    ];
+    for (name, summary, link) in of_step {
+        options.extend(link.map(|(moment, shown)| ShareOption { name, told: summary.to_owned(), moment, shown }));
+    }
+    let is_step = !options.is_empty();
     let mut add_option = |name, summary, from| {
         let display = ViewState { from, playing: player.is_following(), ..display.clone() };
         options.push(ShareOption { name, told: summary, moment: moment.clone(), shown: display });
@@ -39,7 +51,7 @@ pub fn share_options(player: &Player) -> Vec<ShareOption> {
     } else if (&moment, &display) != (&scenario_only, &ViewState::default()) {
         add_option("This moment", tr!("Opens paused at {to} s."), None);
     }
-    if at > Time::ZERO && !player.is_following() {
+    if at > Time::ZERO && !player.is_following() && !is_step {
         let lead_in_start = Time(at.0 - (at.0 / 2).min((LEAD_IN_SECONDS * player.speed() * 1e6) as u64).max(1));
         add_option(
             "Shortly before",

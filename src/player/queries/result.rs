@@ -56,6 +56,13 @@ pub fn proof(experiment: &Experiment, world: &World) -> Option<Proof> {
     if !story.mark.is_empty() && !experiment.is_off_script() {
         proof.marked = story.mark.iter().flat_map(matching).collect();
     }
+    // A failed attempt marks where it missed its goal.
+    let parts = step.challenge.iter().flat_map(|challenge| conjuncts(&challenge.goal));
+    let missed = parts.filter(|part| !outcome.satisfies(part)).filter_map(|part| step.values.get(comparison(part)?.0));
+    let places: Vec<NodeId> = missed.flat_map(|value| value.at.iter().chain(&value.queue)).flat_map(matching).collect();
+    if (1..=MAX_MARKED).contains(&places.len()) {
+        proof.marked = places;
+    }
     Some(proof)
 }
 

@@ -14,6 +14,43 @@ const CHART_PANEL: &str = "chart";
 /// The colors of a chart's lines. None is that of a fault, because a line may show goodput.
 const LINE_HUES: [Hue; 5] = [Hue::Series(0), Hue::Series(3), Hue::Series(2), Hue::Series(1), Hue::Series(4)];
 
+/// Where a step has its panels.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PanelPlace {
+    Beside,
+    BesideCards,
+    Center,
+}
+
+impl PanelPlace {
+    pub fn of(step: &LessonStep) -> PanelPlace {
+        match &step.story {
+            Some(story) if story.center.is_some() => PanelPlace::Center,
+            Some(story) if story.cards.is_some() => PanelPlace::BesideCards,
+            _ => PanelPlace::Beside,
+        }
+    }
+
+    /// Returns the class by which guided.css sizes the panels.
+    pub fn class(self) -> &'static str {
+        match self {
+            PanelPlace::Beside => "",
+            PanelPlace::BesideCards => "beside-cards",
+            PanelPlace::Center => "center",
+        }
+    }
+
+    /// Returns the share of the pictures' room that they get there: of the width, or on a phone of the height.
+    pub fn share(self, is_narrow: bool) -> f32 {
+        let (wide, narrow) = match self {
+            PanelPlace::Beside => (0.38, 0.44),
+            PanelPlace::BesideCards => (0.315, 0.32),
+            PanelPlace::Center => (0.565, 0.545),
+        };
+        if is_narrow { narrow } else { wide }
+    }
+}
+
 pub struct StepPanels<'a> {
     pub timeline: &'a Timeline,
     /// The run at the moment that the canvas shows, if that is not the cursor. Plots still reach up to the cursor.

@@ -104,7 +104,6 @@ pub fn start_animation(
     language: Language,
 ) -> Result<(), String> {
     let is_gif = format == AnimationFormat::Gif;
-    let spec = AnimationSpec { size: if is_gif { animated_image_size(player) } else { spec.size }, ..spec };
     let AnimationSpec { from, rate, size, .. } = spec;
     let animation = player.animation(spec)?;
     let frames = animation.frames();
@@ -112,10 +111,17 @@ pub fn start_animation(
     let unsupported = || "This browser cannot export animations.".to_owned();
     let canvas = create_canvas().ok_or_else(unsupported)?;
     let mut painter = Painter::for_reading(&canvas).ok_or_else(unsupported)?;
-    painter.resize(size.0, size.1, if is_gif { 1.0 } else { VIDEO_SCALE });
+    // A phone has at least 2 pixels to each CSS pixel. Other GIFs would be too large at that scale.
+    let scale = match is_gif {
+        _ if size.0 < COMPARISON_SIZE.0 => 2.0,
+        true => 1.0,
+        false => VIDEO_SCALE,
+    };
+    painter.resize(size.0, size.1, scale);
+    let pixels = |length: f32| (f64::from(length) * scale) as u16;
     let mut recorder = Recorder {
         samples: if is_gif { animation.samples() } else { Vec::new() },
-        sampler: is_gif.then(|| FrameSamples::new((size.0 as u16, size.1 as u16), rate)),
+        sampler: is_gif.then(|| FrameSamples::new((pixels(size.0), pixels(size.1)), rate)),
         animation,
         painter,
         theme: player.view().theme,

@@ -4,7 +4,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::link;
-use crate::player::StateMode;
+use crate::player::{PanelPlace, StateMode};
 use crate::ui::browser::url;
 use crate::ui::hooks::{use_document_theme, use_focus_recovery, use_language, use_session, use_session_handle};
 use crate::ui::settings::Controls;
@@ -22,7 +22,7 @@ use super::verdict::Verdict;
 #[derive(Properties, PartialEq)]
 pub struct EmbedPageProps {
     pub controls: Controls,
-    /// Defaults to the scenario's summary.
+    /// Defaults to the scenario's summary, or to the title of a lesson step.
     pub caption: Option<String>,
 }
 
@@ -37,9 +37,11 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
     let layout =
         if comparing { Some("comparing") } else { (player.state_mode() == StateMode::Only).then_some("state-only") };
 
+    let place = player.guided_step().filter(|_| player.is_guided()).map(|step| PanelPlace::of(step).class());
+
     html! {
         <figure class="embed-figure">
-            <div class={classes!("panels", layout)}>
+            <div class={classes!("panels", layout, place)}>
                 if comparing { <PinnedRun /> }
                 <EmbedStage />
                 if comparing {
@@ -51,7 +53,7 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
             <Dock />
             if *controls != Controls::Hidden { <CompactTimeline /> }
             <figcaption>
-                <span>{ lang.text(caption.as_ref().unwrap_or(&timeline.document().summary)) }</span>
+                <span>{ lang.text(&caption.clone().unwrap_or_else(|| player.embed_caption())) }</span>
                 if timeline.run().violation_count() > 0 { <Verdict /> }
                 <OpenInApp />
             </figcaption>

@@ -5,7 +5,7 @@ use yew::prelude::*;
 use crate::player::{
     Action, CompareAction, Player, StepModel, TaskModel, lesson_steps, step_comparison, step_parameters,
 };
-use crate::scenario::{builtins_by_category, paper, title};
+use crate::scenario::{course, paper, title};
 use crate::ui::hooks::{
     LayoutAction, use_document, use_language, use_layout, use_selector, use_session, use_session_handle,
 };
@@ -206,8 +206,7 @@ fn StepNavigation(StepNavigationProps { scenario, index, count }: &StepNavigatio
     let lang = use_language();
     let session = use_session_handle();
     let is_last = index + 1 >= *count;
-    let next_scenario =
-        builtins_by_category().map(|(_, name)| name).skip_while(|name| scenario != name).nth(1).filter(|_| is_last);
+    let next_scenario = course::next_after(scenario).filter(|_| is_last);
 
     let back = index.checked_sub(1).map(Action::Step);
     let next = match next_scenario {

@@ -25,7 +25,7 @@ use embed::Embed;
 pub use import::{open_file, open_flowchart};
 pub use mode::{remember_mode, with_lesson};
 pub use open::{UrlOpener, open_fragment, open_link, open_url};
-pub use poster::continue_from_poster;
+pub use poster::{continue_from_poster, repeat_early_input};
 pub use snapshot::Snapshot;
 
 /// Stops the services when dropped.

@@ -242,3 +242,15 @@ fn transcripts_match_golden_files() {
         }
     }
 }
+
+#[test]
+fn the_tour_follows_the_course() {
+    let course: toml::Table = include_str!("../../../static/course.toml").parse().expect("valid TOML");
+    let chapters = course["chapters"].as_array().expect("a list");
+    let lessons = chapters.iter().flat_map(|chapter| chapter["lessons"].as_array().expect("a list"));
+    let tour = include_str!("../../../static/site/tour.html");
+    let links = tour.split("<a class=\"lesson\" href=\"./#1").skip(1);
+    let toured: Vec<&str> = links.filter_map(|link| link[1..].split(['.', '"']).next()).collect();
+    assert_eq!(toured, lessons.filter_map(toml::Value::as_str).collect::<Vec<_>>());
+    assert!(chapters.iter().all(|chapter| tour.contains(chapter["question"].as_str().expect("a text"))));
+}

@@ -119,3 +119,18 @@ fn a_slider_has_every_value_that_a_fix_needs() {
         }
     }
 }
+
+#[test]
+fn the_place_of_the_correct_answer_gives_nothing_away() {
+    let documents: Vec<Document> = builtins().map(load_scenario).collect();
+    let questions = || documents.iter().flat_map(steps).map(|step| &step.answers).filter(|answers| answers.len() > 1);
+    let by_chance: f64 = questions().map(|answers| 1.0 / answers.len() as f64).sum();
+    let first = questions().filter(|answers| answers[0].correct).count();
+    let last = questions().filter(|answers| answers[answers.len() - 1].correct).count();
+    for count in [first, last] {
+        assert!(
+            (0.8..1.2).contains(&(count as f64 / by_chance)),
+            "{first} first, {last} last, {by_chance:.0} by chance"
+        );
+    }
+}

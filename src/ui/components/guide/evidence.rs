@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, GuideAction};
+use crate::player::{Action, GuideAction, PanelPlace};
 use crate::ui::components::dock::ViewCanvas;
 use crate::ui::components::state_view::StateView;
 use crate::ui::components::widgets::Button;
@@ -17,8 +17,7 @@ pub fn Evidence() -> Html {
     let is_narrow = use_media_query(NARROW);
     let chosen = use_state_eq(|| None);
 
-    let has_cards =
-        session.player().guided_step().is_some_and(|step| step.story.iter().any(|story| story.cards.is_some()));
+    let place = session.player().guided_step().map(PanelPlace::of);
     let (step, panels, view, center) = {
         let player = session.player();
         let name = player.screen().and_then(|screen| screen.view.as_deref());
@@ -42,7 +41,7 @@ pub fn Evidence() -> Html {
     let is_shown = |index: usize| only.is_none_or(|only| only == index);
     let choose = |index: usize| chosen.setter().to_callback().reform(move |_| Some((step, index)));
     html! {
-        <aside class={classes!("evidence-panel", center.map(|_| "center").or(has_cards.then_some("beside-cards")))} aria-label={lang.attr("Measurements")}>
+        <aside class={classes!("evidence-panel", place.map(PanelPlace::class))} aria-label={lang.attr("Measurements")}>
             if is_narrow && titles.len() > 1 {
                 <p class="choices">
                     for (index, title) in titles.iter().enumerate() {

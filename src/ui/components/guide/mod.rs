@@ -8,12 +8,14 @@ mod navigation;
 mod question;
 mod summary;
 
+use web_sys::Element;
 use yew::prelude::*;
 
 use crate::player::{Action, CompareAction, GuideAction, GuideModel, ResultModel, StepPhase, StoryAction};
-use crate::player::{guide, guide_parameters, is_button_below, parse_markup, step_comparison};
+use crate::player::{guide, guide_parameters, is_button_below, missed_goals, parse_markup, step_comparison};
 use crate::scenario::LessonStep;
-use crate::ui::hooks::{NARROW, use_language, use_media_query, use_session, use_session_handle};
+use crate::ui::browser::dom;
+use crate::ui::hooks::{NARROW, use_language, use_media_query, use_selector, use_session, use_session_handle};
 
 use super::widgets::{Button, Parameters, Prose};
 use causes::Causes;
@@ -31,12 +33,14 @@ pub struct GuidedStepProps {
     pub is_alone: bool,
 }
 
-/// The open step: what is going on, the question, the action, and then the result in place of the introduction.
+/// The open step: what is going on, the question, the action, and then the result.
 #[component]
 pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
     let lang = use_language();
     let session = use_session();
     let is_narrow = use_media_query(NARROW);
+    let (heading, outcome) = (use_node_ref(), use_node_ref());
+    use_reading_position(&heading, &outcome);
     let player = session.player();
     let (Some(step), Some(model)) = (player.guided_step(), guide(&player)) else { return Html::default() };
     let parameters = guide_parameters(&player);
@@ -55,17 +59,15 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
             // The key resets the scroll position and the open details for each step.
             <div key={player.lesson_step()} class="step-body">
                 if !is_alone { <StepPicker /> }
-                <h2>{ lang.text(&step.title) }</h2>
-                if model.result.is_none() {
-                    for paragraph in step.text.split("\n\n").filter(|paragraph| !paragraph.is_empty()) {
-                        <p><Prose parts={parse_markup(paragraph)} /></p>
-                    }
+                <h2 ref={heading} tabindex="-1">{ lang.text(&step.title) }</h2>
+                for paragraph in step.text.split("\n\n").filter(|paragraph| !paragraph.is_empty()) {
+                    <p class="setup"><Prose parts={parse_markup(paragraph)} /></p>
                 }
                 if !step.question.is_empty() {
                     <p id="question" class="question"><Prose parts={parse_markup(&step.question)} /></p>
                 }
                 if !step.answers.is_empty() { <Answers answers={step.answers.clone()} model={model.clone()} /> }
-                <div class="outcome" aria-live="polite">
+                <div ref={outcome} class="outcome" aria-live="polite">
                     if let Some(result) = &model.result { <Outcome result={result.clone()} is_challenge={step.challenge.is_some()} /> }
                     if let Some((result, answer)) = wrong_guess { <WrongGuess answer={answer.clone()} result={result.clone()} /> }
                 </div>
@@ -89,7 +91,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                     <Button
                         id="compare-step"
                         class="aside"
-                        text={tr!("Compare side by side: {variant}")}
+                        text={tr!("Compare this run with one that has {variant}")}
                         onclick={session.callback(Action::Compare(CompareAction::Lesson))}
                     />
                 }
@@ -99,6 +101,27 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
             <StepFooter {is_alone} />
         </div>
     }
+}
+
+/// Moves the focus from Next to the heading of the new step, and scrolls a result into view.
+#[hook]
+fn use_reading_position(heading: &NodeRef, outcome: &NodeRef) {
+    let step = use_selector(|player| (player.timeline().document().name.clone(), player.lesson_step()));
+    use_effect_with((step, heading.clone()), |(_, heading)| {
+        if dom::focused_element().is_some_and(|element| dom::matches(&element, ".steps .next")) {
+            dom::focus_ref(heading);
+        }
+    });
+    let has_result = use_selector(|player| player.step_phase() == StepPhase::Finished);
+    use_effect_with((has_result, outcome.clone()), |(has_result, outcome)| {
+        let outcome = outcome.cast::<Element>().filter(|_| *has_result);
+        // Unlike `scrollIntoView`, this leaves the page around an embed alone.
+        if let Some((outcome, body)) = outcome.and_then(|outcome| Some((outcome.clone(), outcome.parent_element()?))) {
+            let (wanted, shown) = (outcome.get_bounding_client_rect(), body.get_bounding_client_rect());
+            let overflow = (wanted.bottom() - shown.bottom()).min(wanted.top() - shown.top()).max(0.0);
+            body.set_scroll_top(body.scroll_top() + overflow.ceil() as i32);
+        }
+    });
 }
 
 fn phase_name(phase: StepPhase) -> &'static str {
@@ -144,11 +167,15 @@ struct OutcomeProps {
 fn Outcome(OutcomeProps { result, is_challenge }: &OutcomeProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
+    let missed = missed_goals(&session.player());
     let tone = is_challenge.then_some(if result.is_expected { "solved" } else { "unsolved" });
 
     html! {
         <>
             if let Some(remark) = &result.remark { <p class={classes!("remark", tone)}>{ lang.text(remark) }</p> }
+            if !missed.is_empty() {
+                <ul class="missed" aria-label={lang.attr("Missed goals")}>for goal in &missed { <li>{ lang.text(goal) }</li> }</ul>
+            }
             for paragraph in &result.paragraphs {
                 <p><Prose parts={parse_markup(paragraph)} result={result.clone()} /></p>
             }

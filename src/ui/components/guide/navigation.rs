@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use crate::player::{Action, GuideAction, Player, StepPhase, guide};
-use crate::scenario::{builtins_by_category, title};
+use crate::scenario::{course, title};
 use crate::ui::components::widgets::{Button, Select, options};
 use crate::ui::hooks::{use_document, use_language, use_selector, use_session, use_session_handle};
 
@@ -55,7 +55,8 @@ pub fn StepFooter(&StepFooterProps { is_alone }: &StepFooterProps) -> Html {
     let is_touched = model.phase != StepPhase::Asking || player.is_modified();
     let must_repeat = model.result.is_some() && !is_over && !step.is_fix();
 
-    let next_lesson = builtins_by_category().map(|(_, name)| name).skip_while(|name| document.name != *name).nth(1);
+    let next_lesson = course::next_after(&document.name);
+    let is_side_trip = index + 1 == document.guided_steps().len() && next_lesson.is_none() && !is_alone;
     let next = match (document.guided_steps().get(index + 1), next_lesson) {
         _ if is_alone => None,
         (Some(next), _) => Some((is_over.then_some(&*next.title), Action::Step(index + 1))),
@@ -86,6 +87,8 @@ pub fn StepFooter(&StepFooterProps { is_alone }: &StepFooterProps) -> Html {
                         { lang.text("Skip →") }
                     }
                 </Button>
+            } else if is_side_trip {
+                <a class="next primary" href="gallery.html">{ lang.text("Back to the course") }{ "\u{a0}→" }</a>
             }
         </nav>
     }

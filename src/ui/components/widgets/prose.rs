@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::model::{Family, Glyph, KindInfo, find_kind};
-use crate::player::{Action, ResultModel, TextSpan};
+use crate::model::{Family, KindInfo, find_kind};
+use crate::player::{Action, ResultModel, TextSpan, keep_units, shape_class};
 use crate::scene::family_name;
 use crate::ui::hooks::{use_language, use_pointer_wording, use_session_handle};
 
@@ -47,18 +47,6 @@ pub fn Prose(ProseProps { parts, result }: &ProseProps) -> Html {
         },
     };
     parts.iter().map(render).collect()
-}
-
-/// Joins each number to the unit of time after it, so that a line does not break between them.
-fn keep_units(text: &str) -> String {
-    let mut joined = String::with_capacity(text.len());
-    for (index, word) in text.split(' ').enumerate() {
-        let is_unit = matches!(word.trim_end_matches(|c: char| c.is_ascii_punctuation()), "s" | "ms" | "µs");
-        let follows_number = joined.ends_with(|c: char| c.is_ascii_digit());
-        joined.extend((index > 0).then_some(if is_unit && follows_number { '\u{a0}' } else { ' ' }));
-        joined.push_str(word);
-    }
-    joined
 }
 
 #[derive(Properties, PartialEq)]
@@ -107,15 +95,4 @@ pub fn family_class(family: Family) -> String {
 /// Returns the classes that give a term a component kind's color and shape.
 pub fn kind_classes(kind: &KindInfo) -> Classes {
     classes!("word", family_class(kind.family), shape_class(kind.glyph))
-}
-
-fn shape_class(glyph: Glyph) -> &'static str {
-    match glyph {
-        Glyph::Client => "shape-client",
-        Glyph::Balancer => "shape-balancer",
-        Glyph::Gateway => "shape-gateway",
-        Glyph::Worker => "shape-worker",
-        Glyph::Database => "shape-database",
-        Glyph::Supervisor => "shape-supervisor",
-    }
 }

@@ -3,7 +3,9 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use gloo::timers::callback::Timeout;
 use gloo::utils::body;
+use yew::platform::spawn_local;
 
 use crate::player::{EmbedStatus, Player, with_default_unit};
 use crate::sim::{Micros, Time};
@@ -14,6 +16,9 @@ use super::messages::{Notification, Progress};
 
 /// The query parameters that work like commands of the same name.
 const QUERY_COMMANDS: [&str; 5] = ["speed", "reveal", "panel", "loop", "end"];
+
+/// How long a looping embed holds the result of a step.
+const HOLD_MS: u32 = 5_000;
 
 pub struct Embed {
     pub(super) session: Session,
@@ -31,6 +36,7 @@ pub struct Embed {
     /// Markers up to this time have been reported.
     reported_until: Cell<Time>,
     reported_height: Cell<Option<i32>>,
+    hold_timer: RefCell<Option<Timeout>>,
 }
 
 impl Embed {
@@ -45,6 +51,7 @@ impl Embed {
             watched: Cell::default(),
             reported_until: Cell::default(),
             reported_height: Cell::default(),
+            hold_timer: RefCell::default(),
         })
     }
 
@@ -113,14 +120,28 @@ impl Embed {
             if embed.end.get().is_some_and(|end| embed.session.player().destination() < end) {
                 embed.ended.set(false);
             }
+            embed.loop_after_hold();
             if embed.looping.get() && is_over {
                 embed.restart_loop();
+            } else if is_over && embed.end.get().is_some() && embed.session.player().result_interval().is_some() {
+                // The reader has pressed Play at the result of a step.
+                _ = embed.rewind();
             } else if let Some(end) = embed.end.get().filter(|_| is_over && !embed.ended.replace(true)) {
                 embed.session.go_to(end, None);
             } else if embed.watched.get() {
                 embed.report();
             }
         })
+    }
+
+    /// Lets a looping embed show the evidence of a step's result for a while, and then play again.
+    fn loop_after_hold(self: &Rc<Self>) {
+        if !self.looping.get() || !self.session.player().is_held() {
+            return drop(self.hold_timer.take());
+        }
+        let embed = self.clone();
+        let play = move || spawn_local(async move { _ = embed.forward("play", "") });
+        self.hold_timer.borrow_mut().get_or_insert_with(|| Timeout::new(HOLD_MS, play));
     }
 
     /// Sets the end, and fits the time bar to the interval from the cursor to there.

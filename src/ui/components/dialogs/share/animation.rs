@@ -22,11 +22,13 @@ use super::svg_file::{SvgFile, use_svg_file};
 pub fn ForReadme(ClipProps { clip }: &ClipProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
-    let (file, preview) = use_preview(clip);
+    let (file, preview) = use_preview(clip, true);
+    let downloaded = use_state_eq(|| None);
     let player = session.player();
     let name = format!("{}.svg", export::file_stem(&player, clip.from));
-    let alt = if clip.caption.is_empty() { &player.timeline().document().title } else { &clip.caption };
-    let markdown = markdown_image(alt, &name, &link_to(&player, clip));
+    let alt = if clip.caption.is_empty() { player.run_title() } else { clip.caption.clone() };
+    let on_saved = downloaded.setter().to_callback().reform(Some);
+    let markdown = markdown_image(&alt, &name, &link_to(&player, clip));
 
     html! {
         <div class="embedding">
@@ -34,11 +36,15 @@ pub fn ForReadme(ClipProps { clip }: &ClipProps) -> Html {
             <ol class="instructions">
                 <li>
                     <p>{ lang.text("Put this image next to your Markdown file. It follows light and dark mode.") }</p>
-                    { file.download_button(&session, &name) }
+                    { file.download_button(&session, &name, on_saved) }
                 </li>
                 <li>
-                    <p>{ lang.text("Paste this line. A click on the image opens the live simulation.") }</p>
-                    <CopyField name="markdown" label="Markdown" button="Copy" text={markdown} />
+                    if downloaded.as_ref() == Some(&name) {
+                        <p>{ lang.text("Paste this line. A click on the image opens the live simulation.") }</p>
+                        <CopyField name="markdown" label="Markdown" button="Copy" text={markdown} />
+                    } else {
+                        <p>{ lang.text("After the download, the line to paste appears here.") }</p>
+                    }
                 </li>
             </ol>
         </div>
@@ -49,7 +55,7 @@ pub fn ForReadme(ClipProps { clip }: &ClipProps) -> Html {
 pub fn ForPlatform(ClipProps { clip }: &ClipProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
-    let (_, preview) = use_preview(clip);
+    let (_, preview) = use_preview(clip, true);
     let has_mp4 = use_mp4_support() == Some(true);
 
     html! {
@@ -74,7 +80,7 @@ pub fn ForPlatform(ClipProps { clip }: &ClipProps) -> Html {
 pub fn ForSlides(ClipProps { clip }: &ClipProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
-    let (_, preview) = use_preview(clip);
+    let (_, preview) = use_preview(clip, false);
     let has_mp4 = use_mp4_support();
     let slide = use_memo((**clip).clone(), |clip| {
         let mut embed = session.with_player_mut(|player| EmbedOptions::for_clip(player, clip.from, clip.view));
@@ -83,6 +89,8 @@ pub fn ForSlides(ClipProps { clip }: &ClipProps) -> Html {
         embed.caption.clone_from(&clip.caption);
         embed.reveal_slide(&url::base())
     });
+
+    let clip = &Clip { is_for_phones: false, ..(**clip).clone() };
 
     html! {
         <div class="embedding">
@@ -104,13 +112,14 @@ pub fn ForSlides(ClipProps { clip }: &ClipProps) -> Html {
     }
 }
 
-/// Returns the clip as an SVG, and its fields and preview.
+/// Returns the clip as an SVG, and its fields and preview. Only an article offers the layout for phones.
 #[hook]
-fn use_preview(clip: &UseStateHandle<Clip>) -> (SvgFile, Html) {
+fn use_preview(clip: &UseStateHandle<Clip>, is_for_article: bool) -> (SvgFile, Html) {
     let lang = use_language();
     let session = use_session_handle();
-    let spec = clip.spec(SVG_FRAME_RATE, export::animated_image_size(&session.player()));
-    let file = use_svg_file((**clip).clone(), StillFrame::Last, move |player| player.animation(spec));
+    let shown = Clip { is_for_phones: clip.is_for_phones && is_for_article, ..(**clip).clone() };
+    let spec = shown.spec(SVG_FRAME_RATE, shown.size(&session.player()));
+    let file = use_svg_file(shown, StillFrame::Last, move |player| player.animation(spec));
     let picture = use_memo(file.clone(), |file| match file {
         SvgFile::Ready(svg) => {
             html! { <img src={SvgFile::data_url(svg)} alt={lang.attr("Preview of the animation")} /> }
@@ -133,6 +142,17 @@ fn use_preview(clip: &UseStateHandle<Clip>) -> (SvgFile, Html) {
                         onchange={clip.update(move |clip, index: usize| clip.view = views[index].0)}
                     />
                 </label>
+                if is_for_article && session.player().pinned().is_none() {
+                    <label>
+                        <span>{ lang.text("Layout") }</span>
+                        <Select<usize>
+                            id="film-layout"
+                            options={options(["wide", "narrow, readable on phones"].into_iter().enumerate())}
+                            value={usize::from(clip.is_for_phones)}
+                            onchange={clip.update(|clip, index: usize| clip.is_for_phones = index == 1)}
+                        />
+                    </label>
+                }
             </div>
             <div class="seen animation">{ (*picture).clone() }</div>
         </>
@@ -149,11 +169,12 @@ fn use_mp4_support() -> Option<bool> {
     *is_supported
 }
 
-fn export_button(session: &Session, lang: Language, clip: &UseStateHandle<Clip>, format: AnimationFormat) -> Html {
+fn export_button(session: &Session, lang: Language, clip: &Clip, format: AnimationFormat) -> Html {
     let (session, clip) = (session.clone(), clip.clone());
     let onclick = move |_| {
-        let started =
-            export::start_animation(&session.player(), clip.spec(format.rate(), ANIMATION_SIZE), format, lang);
+        let is_image = clip.is_for_phones || format == AnimationFormat::Gif;
+        let size = if is_image { clip.size(&session.player()) } else { ANIMATION_SIZE };
+        let started = export::start_animation(&session.player(), clip.spec(format.rate(), size), format, lang);
         if let Err(message) = started {
             session.notify(Severity::Warn, message);
         }

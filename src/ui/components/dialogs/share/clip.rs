@@ -6,6 +6,7 @@ use yew::prelude::*;
 use crate::player::{Action, AnimationSpec, Player, Severity, default_clip};
 use crate::sim::Time;
 use crate::ui::browser::dom;
+use crate::ui::canvas::export::animated_image_size;
 use crate::ui::hooks::{UpdateField, use_language, use_session_handle};
 use crate::ui::settings::MAX_CAPTION;
 use crate::views::ViewKind;
@@ -20,18 +21,36 @@ pub struct Clip {
     /// `None` for the canvas.
     pub view: Option<ViewKind>,
     pub caption: String,
+    /// Whether an image is in portrait, with text that can be read on a phone.
+    pub is_for_phones: bool,
 }
 
 impl Clip {
     pub fn new(player: &Player, is_state_open: bool) -> Clip {
-        let interval = default_clip(player.timeline(), player.speed());
+        let interval = player.result_interval().unwrap_or_else(|| default_clip(player.timeline(), player.speed()));
         let has_state = (is_state_open || player.is_guided()) && !player.state_view().is_empty();
         let view = (has_state && player.pinned().is_none()).then_some(ViewKind::Both);
-        Clip { from: interval.start, to: interval.end, view, caption: player.caption().to_owned() }
+        Clip {
+            from: interval.start,
+            to: interval.end,
+            view,
+            caption: player.caption().to_owned(),
+            is_for_phones: player.is_guided(),
+        }
     }
 
     pub fn spec(&self, rate: u32, size: (f32, f32)) -> AnimationSpec {
         AnimationSpec { from: self.from, to: self.to, rate, view: self.view, size }
+    }
+
+    /// Returns the size of an image for an article.
+    pub fn size(&self, player: &Player) -> (f32, f32) {
+        /// With panels below the canvas, and without.
+        const PHONE_SIZES: [(f32, f32); 2] = [(360.0, 600.0), (360.0, 460.0)];
+        match self.is_for_phones && player.pinned().is_none() {
+            true => PHONE_SIZES[usize::from(self.view != Some(ViewKind::Both))],
+            false => animated_image_size(player),
+        }
     }
 
     /// Moves the start. If it passes the end, the clip keeps its length.

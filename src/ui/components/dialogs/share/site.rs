@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::player::embedding::{EmbedOptions, EndBehavior, SnippetFormat, choice_label};
+use crate::player::embedding::{EmbedOptions, EndBehavior, Height, SnippetFormat, choice_label};
 use crate::scene::svg::StillFrame;
 use crate::sim::Choice;
 use crate::ui::browser::{dom, url};
@@ -33,18 +33,39 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
     let settings = use_state(|| {
         let mut settings = (*start).clone();
         settings.form = SnippetFormat::Element;
+        // On a phone, a step has its panels below its canvas.
+        if session.player().is_guided() && clip.view.is_some() {
+            settings.height = Height::High;
+        }
         settings
     });
     // A run in which the user has done nothing has no moment to repeat.
-    let ending = use_state_eq(|| session.player().is_modified().then_some(EndBehavior::Loop));
+    let ending = use_state_eq(|| {
+        let player = session.player();
+        (player.is_modified() || player.result_interval().is_some()).then_some(EndBehavior::Loop)
+    });
+
+    let has_question = session.player().share_question().is_some();
+    let has_result = session.player().result_interval().is_some();
+    let is_question = use_state_eq(|| has_question && !has_result && !session.player().is_following());
 
     let mut embed = settings.with_links_of(&start);
     embed.end = ending.map(|_| clip.to);
     embed.end_behavior = ending.unwrap_or(EndBehavior::Stop);
     embed.caption.clone_from(&clip.caption);
+    let mut embed = embed.asking(&session.player()).filter(|_| *is_question).unwrap_or(embed);
     let poster_name = embed.needs_poster().then(|| format!("{}-poster.svg", file_stem(&session.player(), clip.from)));
     let poster_url = use_state_eq(String::new);
-    embed.set_poster(poster_name.clone().map(|name| if poster_url.is_empty() { name } else { (*poster_url).clone() }));
+    // The snippet names only a file that the user has.
+    let downloaded = use_state_eq(|| None);
+    let own_poster = |name| {
+        if poster_url.is_empty() {
+            Some(name).filter(|name| downloaded.as_ref() == Some(name))
+        } else {
+            Some((*poster_url).clone())
+        }
+    };
+    embed.set_poster(poster_name.clone().and_then(own_poster));
     let (src, code) = (embed.address(&url::base()), embed.code(&url::base()));
     let copy_code = copy.reform({
         let code = code.clone();
@@ -56,22 +77,37 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
     html! {
         <div class="embedding">
             <div class="ways">
-                <ClipFields {clip} />
-                <label>
-                    <span>{ lang.text("Playback") }</span>
-                    <Select<usize>
-                        options={options(ENDINGS.iter().map(|(_, label)| *label).enumerate())}
-                        value={ENDINGS.iter().position(|(behavior, _)| *behavior == *ending).unwrap_or(0)}
-                        onchange={ending.setter().to_callback().reform(|index: usize| ENDINGS[index].0)}
-                    />
-                </label>
-                { choice(lang, "View", embed.content, settings.update(|embed, content| embed.content = content)) }
+                if has_question {
+                    <label>
+                        <span>{ lang.text("Readers") }</span>
+                        <Select<usize>
+                            id="embed-question"
+                            options={options([if has_result { "see the result" } else { "watch this run" }, "guess first"].into_iter().enumerate())}
+                            value={usize::from(*is_question)}
+                            onchange={is_question.setter().to_callback().reform(|index: usize| index == 1)}
+                        />
+                    </label>
+                }
+                if !*is_question {
+                    <ClipFields {clip} />
+                    <label>
+                        <span>{ lang.text("Playback") }</span>
+                        <Select<usize>
+                            options={options(ENDINGS.iter().map(|(_, label)| *label).enumerate())}
+                            value={ENDINGS.iter().position(|(behavior, _)| *behavior == *ending).unwrap_or(0)}
+                            onchange={ending.setter().to_callback().reform(|index: usize| ENDINGS[index].0)}
+                        />
+                    </label>
+                    { choice(lang, "View", embed.content, settings.update(|embed, content| embed.content = content)) }
+                }
                 <details>
                     <summary>{ lang.text("More") }</summary>
                     { choice(lang, "Play", embed.runs, settings.update(|embed, autoplay| embed.runs = autoplay)) }
                     { choice(lang, "Theme", embed.light, settings.update(|embed, theme| embed.light = theme)) }
-                    { choice(lang, "Controls", embed.controls, settings.update(|embed, set| embed.controls = set)) }
-                    { choice(lang, "Height (pixels)", embed.height, settings.update(|embed, px| embed.height = px)) }
+                    if !*is_question {
+                        { choice(lang, "Controls", embed.controls, settings.update(|embed, set| embed.controls = set)) }
+                        { choice(lang, "Height (pixels)", embed.height, settings.update(|embed, px| embed.height = px)) }
+                    }
                 </details>
             </div>
             <div class="seen" tabindex="0" role="group" aria-label={lang.attr("Preview")}>
@@ -81,7 +117,7 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
                     name={PREVIEW_FRAME}
                     src={src.clone()}
                     title={lang.attr("Preview of the embed")}
-                    ~style={format!("height: {}px", choice_label(embed.height))}
+                    ~style={format!("height: {}px", embed.height_in_pixels())}
                 />
             </div>
             <ul class="instructions">
@@ -97,7 +133,7 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
                     <Button id="copy-embedding" class="copy" text="Copy" onclick={copy_code} />
                     <textarea id="embedding" readonly=true aria-label={lang.attr("Embed code")} value={code} />
                 </li>
-                if let Some(name) = poster_name { <PosterDownload {embed} {name} url={poster_url} /> }
+                if let Some(name) = poster_name { <PosterDownload {embed} {name} url={poster_url} on_saved={downloaded.setter().to_callback().reform(Some)} /> }
                 <li>
                     <p>{ lang.text("For an editor that embeds a URL:") }</p>
                     <CopyField name="embed" label="Embed URL" button="Copy URL" text={src} />
@@ -113,10 +149,11 @@ struct PosterDownloadProps {
     name: String,
     /// Where the user has uploaded it, or empty for next to the page.
     url: UseStateHandle<String>,
+    on_saved: Callback<String>,
 }
 
 #[component]
-fn PosterDownload(PosterDownloadProps { embed, name, url }: &PosterDownloadProps) -> Html {
+fn PosterDownload(PosterDownloadProps { embed, name, url, on_saved }: &PosterDownloadProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let options = embed.clone();
@@ -124,8 +161,8 @@ fn PosterDownload(PosterDownloadProps { embed, name, url }: &PosterDownloadProps
 
     html! {
         <li>
-            <p>{ lang.text("Optional: upload a poster, which plays while the simulator loads.") }</p>
-            { file.download_button(&session, name) }
+            <p>{ lang.text("Optional: a poster plays while the simulator loads. Download it, and the code names it.") }</p>
+            { file.download_button(&session, name, on_saved.clone()) }
             <input
                 class="poster-url"
                 aria-label={lang.attr("Poster URL")}

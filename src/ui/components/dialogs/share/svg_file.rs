@@ -36,11 +36,17 @@ impl SvgFile {
         format!("data:image/svg+xml;base64,{}", STANDARD.encode(text))
     }
 
-    /// Renders a button that saves the file under `name`.
-    pub fn download_button(&self, session: &Session, name: &str) -> Html {
+    /// Renders a button that saves the file under `name`, and then passes that name on.
+    pub fn download_button(&self, session: &Session, name: &str, on_saved: Callback<String>) -> Html {
         let (file, session, text, name) = (self.clone(), session.clone(), tr!("Download {name}"), name.to_owned());
         let onclick = move |_| match &file {
-            SvgFile::Ready(svg) => report_download(&session, download::text(&name, "image/svg+xml", svg).is_ok()),
+            SvgFile::Ready(svg) => {
+                let is_saved = download::text(&name, "image/svg+xml", svg).is_ok();
+                report_download(&session, is_saved);
+                if is_saved {
+                    on_saved.emit(name.clone());
+                }
+            }
             SvgFile::Recording => session.notify(Severity::Quiet, "The animation is still being drawn."),
             SvgFile::Failed(message) => session.notify(Severity::Warn, message),
         };
