@@ -1,5 +1,5 @@
-// Measures a first visit on a slow connection: the time until the scenario's picture appears, until it moves and until Kill
-// takes effect, and the longest main-thread task in between.
+// Measures a first visit on a slow connection: the time until the scenario's picture appears, until it moves, until its
+// question can be answered and until Kill takes effect, and the longest main-thread task in between.
 //
 //   make bench ONLY=loading BESIDE=other/dist ROUNDS=3
 //
@@ -38,6 +38,11 @@ function motionTime() {
   return (loaded || (figure ?? document).querySelector("iframe.runs, .stage canvas") !== null) && performance.now();
 }
 
+/** Runs in the page. Returns the time if a step's answers can be chosen. */
+function questionTime() {
+  return document.querySelector("button.answer") !== null && performance.now();
+}
+
 /**
  * Runs in the page. Returns the accessible button whose name starts with `prefix`, such as "server-1, up".
  * @param {string} prefix
@@ -56,7 +61,7 @@ function recordLongestTask() {
 }
 
 /**
- * Returns the times in milliseconds: first picture, first motion, Kill, longest task.
+ * Returns the times in milliseconds: first picture, first motion, first question, Kill, longest task.
  * @param {string} appUrl
  * @param {Visit} scenario
  * @returns {Promise<number[]>}
@@ -73,8 +78,11 @@ async function measure(appUrl, { fragment, victim, embed }) {
   await devtools.send("Network.emulateNetworkConditions", NETWORK);
 
   await page.goto(embed ? blog.url : `${appUrl}/${fragment}`, { waitUntil: "commit" });
+  // Only the opening page is a first visit, with a lesson.
+  const asking = fragment ? undefined : page.waitForFunction(questionTime);
   const picture = await (await page.waitForFunction(pictureTime)).jsonValue();
   const motion = await (await page.waitForFunction(motionTime)).jsonValue();
+  const question = Number(await (await asking)?.jsonValue());
   if (embed) {
     const act = (/** @type {{ act(action: string): Promise<unknown> }} */ element, /** @type {string} */ action) => element.act(action);
     await page.locator("faultline-figure").evaluate(act, `kill ${victim}`);
@@ -86,7 +94,7 @@ async function measure(appUrl, { fragment, victim, embed }) {
   const rest = await page.evaluate(() => [performance.now(), Number(document.documentElement.dataset.longestTask ?? 0)]);
   await page.context().close();
   await blog.close();
-  return [picture, motion, ...rest];
+  return [picture, motion, question, ...rest];
 }
 
 /** @param {number[]} values */
@@ -104,7 +112,7 @@ for (const root of process.argv.slice(2)) {
 }
 
 console.log(`\nFirst visit at 1.6 Mbit/s and 150 ms, in seconds (median of ${ROUNDS})`);
-console.log(`${"".padEnd(16)}first picture  first motion    Kill works  longest task`);
+console.log(`${"".padEnd(16)}first picture  first motion      question    Kill works  longest task`);
 for (const scenario of VISITS) {
   /** @type {number[][][]} */
   const samples = builds.map(() => []);
@@ -112,8 +120,8 @@ for (const scenario of VISITS) {
     for (const [index, { host }] of builds.entries()) samples[index].push(await measure(host.url, scenario));
   }
   for (const [index, { root }] of builds.entries()) {
-    const seconds = [0, 1, 2, 3].map((column) => median(samples[index].map((sample) => sample[column])) / 1000);
-    console.log(`  ${scenario.name.padEnd(13)}${seconds.map((value) => value.toFixed(2).padStart(14)).join("")}  ${root}`);
+    const seconds = [0, 1, 2, 3, 4].map((column) => median(samples[index].map((sample) => sample[column])) / 1000);
+    console.log(`  ${scenario.name.padEnd(13)}${seconds.map((value) => (Number.isNaN(value) ? "" : value.toFixed(2)).padStart(14)).join("")}  ${root}`);
   }
 }
 await browser.close();

@@ -207,7 +207,7 @@ impl EmbedOptions {
                 },
             ),
             ("panel", (self.content == EmbedContent::State).then(|| "state-only".to_owned())),
-            ("end", self.end.map(|end| format!("{}ms", end.0 / 1_000))),
+            ("end", self.end.map(format_end)),
             ("loop", (self.end_behavior == EndBehavior::Loop).then(|| "1".to_owned())),
             ("caption", (!self.caption.is_empty()).then(|| self.caption.clone())),
         ];
@@ -288,6 +288,11 @@ fn write_link(player: &Player, at: Option<Time>, digest: Option<u64>, with_state
     let step = display.step.filter(|_| player.is_guided());
     let display = ViewState { digest, views, step, playing: true, ..display };
     link::write(&Moment { cursor, ..moment }, &display).fragment
+}
+
+/// Formats the end of an embed exactly, because a step's result comes at that very microsecond.
+fn format_end(end: Time) -> String {
+    if end.0.is_multiple_of(1_000) { format!("{}ms", end.0 / 1_000) } else { format!("{}us", end.0) }
 }
 
 /// Returns Markdown for an image that links to a URL.

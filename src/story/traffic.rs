@@ -42,7 +42,9 @@ pub(super) fn key(story: &Story, recording: &Recording, world: &World, brief: &B
     kinds.compact_sort_by_key(|(_, hops)| u64::MAX - hops.len() as u64);
     let (mut key, mut names): (Vec<Traffic>, Vec<String>) = Default::default();
     for (hue, hops) in kinds {
-        let (message, name) = (&hops[0].message, tr!("{}", name(&hops, world)));
+        // A key without its most frequent entries would mislead.
+        let Some(name) = name(&hops, world) else { break };
+        let (message, name) = (&hops[0].message, tr!("{name}"));
         if names.len() == MAX_NAMES || names.contains(&name) {
             continue;
         }
@@ -57,8 +59,8 @@ pub(super) fn key(story: &Story, recording: &Recording, world: &World, brief: &B
     key
 }
 
-/// Returns the words with which the labels of these messages start, or else the name of their type.
-fn name(hops: &[&Hop], world: &World) -> String {
+/// Returns the words with which the labels of these messages start, if they share any.
+fn name(hops: &[&Hop], world: &World) -> Option<String> {
     let label = |hop: &&Hop| match hop.label.is_empty() {
         true => message_label(world, [hop.from, hop.to], &hop.message),
         false => hop.label.clone(),
@@ -69,10 +71,6 @@ fn name(hops: &[&Hop], world: &World) -> String {
     let shared = labels.iter().map(|label| first.iter().zip(words(label)).take_while(|(a, b)| **a == *b).count()).min();
     let start = first[..shared.unwrap_or(0)].join(" ");
     // A part of a label must be a word, not a node or a variable such as `x =`.
-    match start.trim_end_matches([':', ',', '=', ' ']) {
-        start if start == labels[0] || start.chars().count() >= 3 && world.find(start).is_none() => {
-            world.expand_names(start)
-        }
-        _ => hops[0].message.name().to_owned(),
-    }
+    let start = start.trim_end_matches([':', ',', '=', ' ']);
+    (start == labels[0] || start.chars().count() >= 3 && world.find(start).is_none()).then(|| world.expand_names(start))
 }

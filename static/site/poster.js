@@ -48,6 +48,8 @@ function opensLesson({ isPlain, step }) {
  * @param {number} step counted from 1
  */
 async function showQuestion(name, step) {
+  // Until the app starts, the style sheet has only the system's colors.
+  if (theme !== systemTheme) return;
   if (!/^en/.test(query.get("lang") ?? stored("faultline.language") ?? "en")) return;
   const html = await loadStep(name, step, version);
   if (html && loadingScreen.isConnected) showStep(loadingScreen, html, isEmbed);

@@ -15,7 +15,7 @@ const VARIANTS: [(&str, bool, (f32, f32)); 4] = [
     ("run", false, (680.0, 425.0)),
     ("run-narrow", false, (360.0, 460.0)),
     ("lesson", true, (960.0, 710.0)),
-    ("lesson-narrow", true, (390.0, 470.0)),
+    ("lesson-narrow", true, (390.0, 428.0)),
 ];
 
 /// Writes `motion/NAME/VARIANT.svg` for every built-in scenario.

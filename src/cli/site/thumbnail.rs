@@ -17,7 +17,7 @@ const TRAVEL_FRAMES: usize = 8;
 
 /// Draws the lesson's first step with cards, while its first followed message is in flight.
 pub fn of_lesson(player: &Player, theme: Theme) -> Option<String> {
-    let is_table = |widget: &Widget| matches!(widget, Widget::Grid(_));
+    let is_table = |widget: &Widget| matches!(widget, Widget::Grid(_) | Widget::Lanes(_) | Widget::Bars(_));
     player.state_view().first().filter(|panel| is_table(&panel.widget))?;
     let document = Rc::clone(player.timeline().document());
     let has_cards = |step: &LessonStep| step.story.iter().any(|story| story.cards.is_some());

@@ -4,7 +4,7 @@ use crate::scene::fit::{fit, glyph_scale};
 use crate::scene::geometry::Point;
 use crate::scene::view::View;
 
-use super::Layout;
+use super::{Footprint, Layout};
 
 /// The widths that are tried, and the lowest card, in pixels.
 const WIDTHS: [f32; 7] = [230.0, 200.0, 172.0, 148.0, 128.0, 110.0, 92.0];
@@ -18,6 +18,8 @@ const LINK_LENGTHS: (f32, f32) = (26.0, 120.0);
 const SHORT_LINK_SHARE: f32 = 0.4;
 /// The gap between neighbors that have no link.
 const NEIGHBOR_GAP: f32 = 10.0;
+/// Round shapes whose centers are this far apart have room for a message between them, in pixels.
+const ROOMY_DISTANCE: f32 = 84.0;
 /// More shapes than this leave no room for cards.
 const MAX_SHAPES: usize = 24;
 
@@ -74,7 +76,7 @@ impl Layout {
 
     fn largest_cards(&mut self, view: &View, room: Point, link_share: f32) -> Option<Point> {
         let preferred = self.cards.groups.height;
-        let mut best: Option<Point> = None;
+        let mut best: Option<(Point, f32)> = None;
         for width in WIDTHS {
             let heights = HEIGHT_SHARES.into_iter().map(|share| (preferred * share).max(MIN_HEIGHT));
             let fitting = heights.map(|height| Point::new(width * 0.5, height * 0.5)).find(|half| {
@@ -82,10 +84,24 @@ impl Layout {
                 self.has_room_for_cards(view, room, link_share)
             });
             // A card that loses lines says less than one that is narrow.
-            let merit = |half: &Point| half.x * half.y * half.y.min(preferred * 0.5);
-            best = best.into_iter().chain(fitting).max_by(|a, b| merit(a).total_cmp(&merit(b)));
+            let merit = |half: Point| half.x * half.y * half.y.min(preferred * 0.5) * self.spaciousness(view);
+            best = best.into_iter().chain(fitting.map(|half| (half, merit(half)))).max_by(|a, b| a.1.total_cmp(&b.1));
         }
-        best
+        best.map(|(half, _)| half)
+    }
+
+    /// Rates the room that the cards leave for messages between the other shapes, up to 1.
+    fn spaciousness(&self, view: &View) -> f32 {
+        let (camera, stretch) = fit(view, self);
+        let fitted = View { width: view.width, height: view.height, camera, stretch, ..View::default() };
+        let is_round =
+            |footprint: &&Footprint| footprint.template.and_then(|template| self.card_half_size(template)).is_none();
+        let centers: Vec<Point> =
+            self.footprints.iter().filter(is_round).map(|footprint| fitted.to_screen(footprint.at)).collect();
+        let distances =
+            centers.iter().enumerate().flat_map(|(index, a)| centers[..index].iter().map(|b| a.distance(*b)));
+        let share = distances.fold(ROOMY_DISTANCE, f32::min) / ROOMY_DISTANCE;
+        share * share * share
     }
 
     fn has_room_for_cards(&self, view: &View, room: Point, link_share: f32) -> bool {

@@ -198,7 +198,7 @@ crate::choice! {
     pub enum CounterMerge {
         /// A merge takes the maximum of each replica's entry, so no increment is lost.
         Merge = "merge",
-        /// Injected bug: the most recently updated counter replaces the other, so concurrent increments are lost.
+        /// The most recently updated counter replaces the other.
         Overwrite = "overwrite",
     }
 }

@@ -12,7 +12,7 @@ pub const MAX_BUYERS: usize = 4_096;
 crate::config! {
     /// Settings of a box office.
     pub struct BoxOfficeConfig {
-        /// Rejection of requests with stale fencing tokens. Turning it off is an injected bug.
+        /// Rejection of requests with stale fencing tokens.
         fencing: bool = true;
     }
 }

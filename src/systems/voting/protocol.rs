@@ -28,7 +28,7 @@ crate::choice! {
         Median = "median",
         /// The voter outputs the median and excludes any input that exceeds the tolerance for too many rounds.
         MidValue = "mid-value-select",
-        /// Injected bug: the voter outputs the mean, which one faulty input can move arbitrarily far.
+        /// The voter outputs the mean of all inputs.
         Mean = "mean",
     }
 }

@@ -50,7 +50,7 @@ fn every_interface_entry_is_still_in_the_source() {
     let sources = ["src", "static/site", "static/modules", "static/templates"]
         .into_iter()
         .flat_map(list_files)
-        .chain(["build.rs".into(), "static/glossary.toml".into()]);
+        .chain(["build.rs".into(), "static/course.toml".into(), "static/glossary.toml".into()]);
     let source: String = sources.filter_map(|path| fs::read_to_string(path).ok()).map(|text| letters(&text)).collect();
     let catalogs = list_files(CHINESE_DIR).into_iter().filter(|path| path.parent() == Some(Path::new(CHINESE_DIR)));
     let stale: Vec<String> =
@@ -75,4 +75,21 @@ fn a_translation_changes_no_run_and_no_link() {
         assert_eq!(run(name), english, "{name}");
     }
     faultline::i18n::set_catalog(None);
+}
+
+#[test]
+fn a_translation_names_only_arguments_that_its_template_has() {
+    fn arguments(text: &str) -> Vec<&str> {
+        text.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0)).collect()
+    }
+    let catalogs = list_files(CHINESE_DIR).into_iter().filter(|path| path.parent() == Some(Path::new(CHINESE_DIR)));
+    for (template, translation) in catalogs.flat_map(catalog) {
+        let named = arguments(&template);
+        let positions: Vec<usize> = arguments(&translation).iter().filter_map(|name| name.parse().ok()).collect();
+        let is_unnamed =
+            |position: &usize| named.get(*position).is_some_and(|name| name.is_empty() || name.starts_with(':'));
+        let is_wrong =
+            named.iter().any(|name| name.is_empty()) && !positions.is_empty() && !positions.iter().any(is_unnamed);
+        assert!(!is_wrong && positions.iter().all(|position| *position < named.len()), "{template}: {translation}");
+    }
 }

@@ -7,5 +7,6 @@ mod experiments;
 mod lessons;
 mod limits;
 mod registry;
+mod revisions;
 mod tasks;
 mod vocabulary;

@@ -13,7 +13,7 @@ crate::choice! {
         /// The client waits for f + 1 matching replies, so at least one comes from a correct replica.
         #[default]
         Enough = "f-plus-1",
-        /// Injected bug: the client accepts the first reply, which may come from a Byzantine replica.
+        /// The client accepts the first reply, from any replica.
         First = "first",
     }
 }

@@ -147,7 +147,7 @@ fn use_preview(clip: &UseStateHandle<Clip>, is_for_article: bool) -> (SvgFile, H
                         <span>{ lang.text("Layout") }</span>
                         <Select<usize>
                             id="film-layout"
-                            options={options(["wide", "narrow, readable on phones"].into_iter().enumerate())}
+                            options={options(["wide", "for phones"].into_iter().enumerate())}
                             value={usize::from(clip.is_for_phones)}
                             onchange={clip.update(|clip, index: usize| clip.is_for_phones = index == 1)}
                         />

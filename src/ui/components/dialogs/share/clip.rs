@@ -46,7 +46,7 @@ impl Clip {
     /// Returns the size of an image for an article.
     pub fn size(&self, player: &Player) -> (f32, f32) {
         /// With panels below the canvas, and without.
-        const PHONE_SIZES: [(f32, f32); 2] = [(360.0, 600.0), (360.0, 460.0)];
+        const PHONE_SIZES: [(f32, f32); 2] = [(360.0, 500.0), (360.0, 440.0)];
         match self.is_for_phones && player.pinned().is_none() {
             true => PHONE_SIZES[usize::from(self.view != Some(ViewKind::Both))],
             false => animated_image_size(player),

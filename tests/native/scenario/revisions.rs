@@ -1,0 +1,68 @@
+//! Links to the earlier revisions of challenges, which are graded as they were when they were handed out.
+
+use std::fs;
+
+use faultline::link;
+use faultline::player::{Action, GuideAction, Player, Slider, guide_parameters, translatable_texts};
+
+use crate::shared::player::play_step;
+
+/// Returns the scenario, the revision and the changed step of each file in `static/revisions`.
+fn kept_steps() -> Vec<(String, u32, String)> {
+    let mut steps = Vec::new();
+    for path in fs::read_dir("static/revisions").expect("a folder").map(|entry| entry.expect("readable").path()) {
+        let stem = path.file_stem().expect("a name").to_string_lossy().into_owned();
+        let (name, revision) = stem.rsplit_once('-').expect("NAME-REVISION.toml");
+        let changes: toml::Table = fs::read_to_string(&path).expect("readable").parse().expect("valid TOML");
+        let numbers = changes["steps"].as_table().expect("a table").keys();
+        steps.extend(numbers.map(|number| (name.to_owned(), revision.parse().expect("a number"), number.clone())));
+    }
+    assert!(!steps.is_empty());
+    steps
+}
+
+fn open(fragment: &str) -> Player {
+    let mut player = Player::from_link(fragment, true).expect("a valid link");
+    player.offer_lesson(false);
+    player
+}
+
+#[test]
+fn an_earlier_challenge_opens_without_a_notice_and_its_solution_still_wins() {
+    for (name, revision, step) in kept_steps() {
+        let fragment = format!("1~{name}.r~{revision}.step~{step}.end");
+        let decoded = link::read(&fragment).expect("a valid link");
+        assert_eq!((decoded.moment.document.revision, decoded.notes), (revision, Vec::new()), "{name}");
+        assert_eq!(decoded.moment.document.problems(), [], "{name}");
+
+        let mut player = open(&fragment);
+        player.dispatch(Action::Guide(GuideAction::ShowSolution));
+        assert!(play_step(&mut player, 0.1).is_expected, "{name}");
+        let (moment, display) = player.share();
+        let shared = link::read(&link::write(&moment, &display).fragment).expect("a valid link");
+        assert_eq!(shared.moment.document.revision, revision, "{name}");
+
+        let catalog = fs::read_to_string(format!("static/lang/zh-Hans/lessons/{name}.json")).expect("readable");
+        let catalog: serde_json::Value = serde_json::from_str(&catalog).expect("valid JSON");
+        let lacking: Vec<_> =
+            translatable_texts(&moment.document).into_iter().filter(|(key, _)| catalog[key].is_null()).collect();
+        assert_eq!(lacking, [], "{name}");
+    }
+}
+
+#[test]
+fn the_midpoints_solve_the_cache_challenge_only_in_a_link_to_its_first_revision() {
+    let is_solved = |fragment: &str| {
+        let mut player = open(fragment);
+        for model in guide_parameters(&player) {
+            let slider = Slider::of(model.field.kind, model.range);
+            slider
+                .into_iter()
+                .for_each(|slider| player.dispatch(Action::Turn(model.place, slider.value(slider.last() / 2))));
+        }
+        player.dispatch(Action::Guide(GuideAction::Act));
+        play_step(&mut player, 0.1).is_expected
+    };
+    assert!(is_solved("1~cache.r~1.e~6.step~6.end"));
+    assert!(!is_solved("1~cache.step~6.end"));
+}
