@@ -35,7 +35,7 @@ pub struct Args {
 /// The size of a poster, which stands in for an embed in feeds and without JavaScript.
 const SIZE: (f32, f32) = (480.0, 300.0);
 /// The size of a thumbnail. It is about that of a gallery card, so its text is shown at full size.
-const THUMBNAIL_SIZE: (f32, f32) = (304.0, 190.0);
+const THUMBNAIL_SIZE: (f32, f32) = (280.0, 175.0);
 /// The time that a poster shows. The state view has a full history by then.
 const POSTER_TIME: Time = Time(12_300_000);
 

@@ -463,11 +463,13 @@ impl Layout {
     }
 
     /// Returns the column of a template. Grid and force layouts have one column, and a ring layout has one per circle.
-    /// A template that is not in the plan joins a group of its kind, so that no other node moves, or else goes last.
+    /// A template that is not in the plan joins a group of its kind, best one whose nodes are named alike, or else goes last.
     fn column_of(&mut self, plan: &Plan, world: &World, template: u32) -> usize {
         let kind = |template: u32| world.templates().get(template as usize).map(|template| template.kind);
         let group = plan.groups.iter().find(|group| group.template == template);
-        let group = group.or_else(|| plan.groups.iter().find(|group| kind(group.template) == kind(template)));
+        let stem = |template: u32| Some(world.name(*world.members(template as usize).first()?).rsplit_once('-')?.0);
+        let of_its_kind = plan.groups.iter().filter(|group| kind(group.template) == kind(template));
+        let group = group.or_else(|| of_its_kind.min_by_key(|group| stem(group.template) != stem(template)));
         let tier = match plan.layout {
             LayoutKind::Grid | LayoutKind::Force | LayoutKind::Map => 0,
             LayoutKind::Tiers | LayoutKind::Rows | LayoutKind::Ring => group.map_or(u32::MAX, |group| group.tier),

@@ -18,6 +18,8 @@ test("cards are found by words and by how hard they are", async (t) => {
   const all = await page.locator(".card").count();
   const built = readFileSync(`${DIST}/gallery.html`, "utf8").match(/class="card"/g).length;
   assert.equal(all, built);
+  assert((await shown(page)) < all / 2, "the course comes first");
+  await page.getByText("Side trips").click();
   assert((await shown(page)) === all && all >= 40);
   await screenshot(page, "gallery");
   // The card of “scaling” does not say “Erlang”; its lesson does.
@@ -45,6 +47,7 @@ test("cards are found by words and by how hard they are", async (t) => {
 
 test("every picture is there, and a card runs while it is pointed at", async (t) => {
   const page = await gallery(t, { width: 1440, height: 900 });
+  await page.getByText("Side trips").click();
   const pictures = page.locator(".card img");
   for (let place = 0; place < (await pictures.count()); place += 1) {
     await pictures.nth(place).scrollIntoViewIfNeeded();
@@ -61,7 +64,7 @@ test("every picture is there, and a card runs while it is pointed at", async (t)
 
 test("what was done in a lesson is told in the gallery, and the next one is offered", async (t) => {
   const page = await gallery(t, { width: 1440, height: 900, firstVisit: true });
-  await page.getByRole("link", { name: "Next: What is a distributed system?" }).click();
+  await page.getByRole("link", { name: "What is a distributed system?" }).click();
   await started(page);
   await page.locator("button.act").click();
   await page.locator(".answer.right").waitFor({ timeout: 60_000 });
@@ -76,7 +79,7 @@ test("the last step of a lesson leads on to the next scenario", async (t) => {
   for (let turn = 0; turn < 12 && !(await next.textContent()).startsWith("Next: "); turn += 1) await next.click();
   assert.match(await next.textContent(), /^Next: Shared state and the CAP theorem/);
   await next.click();
-  await page.locator("#scenario").evaluate((select) => select.value).then((value) => assert.equal(value, "shared-state"));
+  await page.getByRole("heading", { name: "Shared state and the CAP theorem" }).waitFor();
 });
 
 test("a scenario can be read about, with a figure that runs, and without any script of the page's own", async (t) => {
@@ -90,7 +93,7 @@ test("a scenario can be read about, with a figure that runs, and without any scr
   await screenshot(page, "reading");
   await page.getByRole("link", { name: "Open the lesson" }).click();
   await started(page);
-  await page.locator("#scenario").waitFor();
+  await page.locator("button.answer").first().waitFor();
 });
 
 for (const [name, options] of sampled([

@@ -160,7 +160,7 @@ test("progress from lessons with tasks still shows in the gallery", async (t) =>
   const page = await stage.goto(t, `${stage.host.url}/gallery.html`, { firstVisit: true });
   await page.evaluate(() => localStorage.setItem("faultline.lessons", '{"raft":3,"paxos":7}'));
   await page.reload();
-  const progress = (name) => page.locator(`.card[data-name="${name}"] .done`).allInnerTexts();
+  const progress = (name) => page.locator(`.card[data-name="${name}"] .done`).allTextContents();
   assert.deepEqual([await progress("raft"), await progress("paxos"), await progress("chat")], [["3 of 11 done"], ["✓ done"], []]);
 });
 

@@ -32,8 +32,15 @@ const EXERCISES: [&str; 10] = [
     "write-raft",
 ];
 
+fn course() -> Vec<&'static str> {
+    let lists = substrings_between(include_str!("../../../static/course.toml"), "lessons = [", "]");
+    lists.into_iter().flat_map(|list| list.split(", ")).map(|name| name.trim_matches('"')).collect()
+}
+
+/// Returns the course, and then the side trips.
 fn gallery_order() -> Vec<&'static str> {
-    builtins_by_category().map(|(_, name)| name).chain(EXERCISES).collect()
+    let all = builtins_by_category().map(|(_, name)| name).chain(EXERCISES);
+    course().into_iter().chain(all.filter(|name| !course().contains(name))).collect()
 }
 
 fn read(path: &Path) -> String {
@@ -69,7 +76,7 @@ fn every_scenario_has_its_own_poster_in_both_themes() {
 
 #[test]
 fn thumbnail_text_is_legible_on_the_narrowest_card() {
-    const CARD_WIDTH: f32 = 280.0;
+    const CARD_WIDTH: f32 = 253.0;
     for name in gallery_order() {
         let thumbnail = read(&SITE.join(format!("posters/{name}-light-small.svg")));
         let numbers =
@@ -100,8 +107,9 @@ fn every_scenario_has_a_page_that_embeds_it_and_links_to_its_neighbors() {
             let first = &document.lesson.as_ref().expect("a lesson").steps[0];
             assert!(page.contains(&Escaped(&first.title).to_string()), "{name}: the lesson is missing");
         }
-        let previous = index.checked_sub(1).map(|index| order[index]);
-        let next = order.get(index + 1).copied();
+        let is_alike = |other: &&str| course().contains(other) == course().contains(name);
+        let previous = index.checked_sub(1).map(|index| order[index]).filter(is_alike);
+        let next = order.get(index + 1).copied().filter(is_alike);
         assert_eq!(substrings_between(&page, "class=\"before\" href=\"../", "/"), previous.as_slice());
         assert_eq!(substrings_between(&page, "class=\"after\" href=\"../", "/"), next.as_slice());
     }

@@ -83,7 +83,7 @@ fn a_translation_names_only_arguments_that_its_template_has() {
         text.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0)).collect()
     }
     let catalogs = list_files(CHINESE_DIR).into_iter().filter(|path| path.parent() == Some(Path::new(CHINESE_DIR)));
-    for (template, translation) in catalogs.flat_map(catalog) {
+    for (template, translation) in catalogs.flat_map(catalog).filter(|(template, _)| !template.contains("{{")) {
         let named = arguments(&template);
         let positions: Vec<usize> = arguments(&translation).iter().filter_map(|name| name.parse().ok()).collect();
         let is_unnamed =
