@@ -154,12 +154,13 @@ impl ImageComposer {
         let (width, height) = self.size;
         clear_area(layer, Rect { x: 0.0, y: height - FOOTER_HEIGHT, width, height: FOOTER_HEIGHT });
         let time = format!("t = {} s", format_time(timeline.now()));
-        let caption = shorten(&self.caption, 13.0, width - text_width(&time, 13.0) - 36.0);
+        let size = if width < NARROW_WIDTH { 11.0 } else { 13.0 };
+        let caption = shorten(&self.caption, size, width - text_width(&time, size) - 36.0);
         for (x, text, color, anchor) in
             [(12.0, caption, ColorRole::Text, Anchor::Start), (width - 12.0, time, ColorRole::Muted, Anchor::End)]
         {
             let at = Point::new(x, height - 9.5);
-            let text = Text { at, text, size: 13.0, weight: 400, ink: color, alpha: 255, anchor, halo: false };
+            let text = Text { at, text, size, weight: 400, ink: color, alpha: 255, anchor, halo: false };
             layer.texts.extend(Some(text).filter(|text| !text.text.is_empty()));
         }
     }

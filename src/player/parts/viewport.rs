@@ -196,8 +196,7 @@ impl Viewport {
         });
         self.update_drawn_groups();
         self.view.insets.bottom = self.staging.covered + self.footer_height();
-        self.layout.update(&self.plan, world, self.view.aspect());
-        self.layout.size_cards(&self.view);
+        self.arrange_with_cards(world);
         if self.auto_fit {
             self.view.fit(&self.layout);
         } else if let Some(CameraFraming { near, zoom, off: offset }) = &self.link_framing {

@@ -54,7 +54,7 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
             if *controls != Controls::Hidden { <CompactTimeline /> }
             <figcaption>
                 <span>{ lang.text(&caption.clone().unwrap_or_else(|| player.embed_caption())) }</span>
-                if timeline.run().violation_count() > 0 { <Verdict /> }
+                if timeline.run().violation_count() > 0 && player.screen().is_none_or(|screen| screen.verdict) { <Verdict /> }
                 <OpenInApp />
             </figcaption>
             <EmbedOverlays />

@@ -146,3 +146,10 @@ fn background_traffic_has_a_key() {
     (0..10).for_each(|_| _ = player.frame(FRAME));
     assert!(texts(&mut player).iter().any(|text| text == "response"));
 }
+
+#[test]
+fn rows_and_columns_trade_places_if_only_then_the_cards_fit() {
+    let mut player = open_step("consistent-hashing", 2);
+    player.dispatch(Action::Resize(460.0, 560.0));
+    assert!(texts(&mut player).iter().any(|text| text == "keys"));
+}

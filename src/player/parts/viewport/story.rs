@@ -4,7 +4,7 @@ use crate::model::state::{self, Card, Subject, message_label};
 use crate::model::{Message, World};
 use crate::player::queries::narration::{Shot, narrate, streams};
 use crate::player::queries::state_view;
-use crate::scene::{self, CardGroups, DisplayList, LayoutKind, Narration, footer_height};
+use crate::scene::{self, Aspect, CardGroups, DisplayList, LayoutKind, Narration, footer_height};
 use crate::sim::{InFlightMessage, NodeId, SortedMap, Time};
 use crate::timeline::Timeline;
 use crate::views;
@@ -25,6 +25,10 @@ pub(super) struct Staging {
     has_path: bool,
     /// The nodes that the story points at.
     featured: Vec<NodeId>,
+    /// The aspect that the layout has in place of the canvas's own, because only it has room for the cards.
+    turned: Option<Aspect>,
+    /// The canvas's size and the number of nodes for which that was last tried.
+    tried_for: Option<((f32, f32), usize)>,
     /// The part of the bottom margin that overlays cover, in pixels. The footer is above it.
     pub covered: f32,
 }
@@ -75,6 +79,32 @@ impl Viewport {
         }
         if groups != *self.layout.card_groups() {
             self.layout.set_card_groups(groups);
+        }
+    }
+
+    /// Updates the layout and the size of its cards. If they have no room, rows and columns trade places.
+    pub(super) fn arrange_with_cards(&mut self, world: &World) {
+        let size = (self.view.width, self.view.height);
+        let wants_cards = !self.layout.card_groups().templates.is_empty();
+        if !wants_cards || self.staging.tried_for.is_some_and(|(tried_size, _)| tried_size != size) {
+            (self.staging.turned, self.staging.tried_for) = (None, None);
+        }
+        let aspect = self.staging.turned.unwrap_or(self.view.aspect());
+        let mut arrange = |aspect: Aspect| {
+            self.layout.update(&self.plan, world, aspect);
+            self.layout.size_cards(&self.view);
+            self.layout.has_cards()
+        };
+        if arrange(aspect) || !wants_cards {
+            return;
+        }
+        let attempt = (size, world.nodes().count());
+        if self.staging.tried_for.replace(attempt) != Some(attempt) {
+            let other = if aspect == Aspect::Tall { Aspect::Wide } else { Aspect::Tall };
+            match arrange(other) {
+                true => self.staging.turned = Some(other),
+                false => _ = arrange(aspect),
+            }
         }
     }
 
