@@ -50,12 +50,22 @@ export function showStep(screen, html, isEmbed) {
   // The app asks just before it replaces the screen.
   window.faultlineEarlyGuess = () => {
     const focused = answers.findIndex((answer) => answer === document.activeElement);
-    if (focused >= 0) requestAnimationFrame(() => focusAnswer(focused));
+    if (focused >= 0) moveFocus(answers[focused], focused);
     return guess;
   };
 }
 
-/** @param {number} index */
-function focusAnswer(index) {
-  /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll("button.answer"))[index]?.focus();
+/**
+ * Focuses the app's answer once it has replaced that of the loading screen.
+ * @param {Element} early
+ * @param {number} index
+ */
+function moveFocus(early, index) {
+  const observer = new MutationObserver(() => {
+    const answer = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(".answer"))[index];
+    if (early.isConnected || !answer) return;
+    observer.disconnect();
+    answer.focus({ preventScroll: true });
+  });
+  observer.observe(document.body, { childList: true, subtree: true });
 }

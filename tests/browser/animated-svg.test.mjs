@@ -105,10 +105,10 @@ test("the Markdown shows the shared file and links to the same run", async (t) =
 test("an embed from Share loops around the action, and takes over from its own poster", async (t) => {
   const page = await stage.open(t, MOMENT);
   await share(page, "Your own site");
+  const poster = await download(page, /^Download raft.*poster\.svg$/);
   const code = await page.getByRole("textbox", { name: "Embed code" }).inputValue();
   assert.match(code, /at~4s.* end="12000ms" loop="1" poster="raft-[^"]*poster\.svg"/);
   assert.match(await page.getByRole("textbox", { name: "Embed URL" }).inputValue(), /^http:.*\?embed=1&end=12000ms&loop=1#1~raft/);
-  const poster = await download(page, /^Download raft.*poster\.svg$/);
 
   const blog = await stage.goto(t, await host(t, code.replace("<faultline-figure", '$& loading="click" autoplay="1"'), poster));
   const image = blog.locator("faultline-figure .picture img");

@@ -65,7 +65,9 @@ test("a challenge is solved by hand, and the gallery shows it", async (t) => {
   await finished(page);
   await page.getByText("Not yet.").waitFor();
   await page.locator(".step .dials select").selectOption("least-connections");
-  for (let notch = 0; notch < 3; notch += 1) await page.locator(".step .dials input[type=range]").press("ArrowRight");
+  for (let notch = 0; notch < 3; notch += 1) await page.getByRole("slider", { name: /^Eject after/ }).press("ArrowRight");
+  const ejectionTime = page.getByRole("slider", { name: /^Ejection time/ });
+  while (parseFloat(await ejectionTime.getAttribute("aria-valuetext")) > 5) await ejectionTime.press("ArrowLeft");
   await button(page, "Test it").click();
   await page.getByText(/^Solved, here and in 4 more runs: .*least-connections/).waitFor({ timeout: 90_000 });
   await page.getByRole("link", { name: "All scenarios" }).click();
@@ -95,6 +97,7 @@ test("a notice stays in place until it has faded, and then takes no room", async
   const page = await open(t, "");
   await button(page, "Kill").click();
   await finished(page);
+  await button(page, "All controls").click();
   await button(page, "Share").click();
   const reader = await open(t, new URL(await page.locator("#link-moment").inputValue()).hash);
   const [start, fading, end] = await reader.locator(".notices .message.good").evaluate((notice) =>
@@ -112,10 +115,13 @@ test("All controls keeps the run and is remembered", async (t) => {
   const page = await open(t, "");
   await button(page, "Kill").click();
   await finished(page);
-  const time = await clock(page);
+  // The result's picture is held at an earlier moment, but the address names the end of the run.
+  await page.waitForURL(/kill~sender-1(?!.*\.play)/);
+  const [, amount, unit] = page.url().match(/\.at~(\d+)(us|ms|s)\b/);
+  const time = amount / { us: 1e6, ms: 1e3, s: 1 }[unit];
   await button(page, "All controls").click();
   await component(page, "supervisor-1").waitFor({ state: "attached" });
-  assert.equal(await clock(page), time);
+  assert(Math.abs((await clock(page)) - time) < 0.001);
   await page.locator(".answer.right").waitFor();
   await page.goto("about:blank");
   await page.goto(`${stage.host.url}/#1.raft`);

@@ -76,7 +76,7 @@ test("the next lesson, a pasted link and a file each add one history entry", asy
   const before = await historyLength(page);
 
   await page.locator(".steps .next").click();
-  await showing(page, "shared-state");
+  await titled(page, "Shared state and the CAP theorem · Faultline");
   assert.equal(await fragment(page), "#1.shared-state");
 
   await page.evaluate(() => (location.hash = "#1.raft"));

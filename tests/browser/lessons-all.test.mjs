@@ -1,4 +1,4 @@
-// Every step of the lessons on a phone and on a projector: its question, its action and its result fit without scrolling.
+// Every step of the lessons on a phone and on a projector: its question and action fit without scrolling, and so does its result.
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
@@ -37,9 +37,9 @@ async function misfits(page, place) {
       const body = document.querySelector(".step-body");
       const button = document.querySelector("button.act")?.getBoundingClientRect();
       const atButton = button && document.elementFromPoint(button.x + button.width / 2, button.y + button.height / 2);
-      // The events that led to a result come last, and may need scrolling.
-      const events = document.querySelector(".led-here")?.getBoundingClientRect();
-      const hidden = events ? events.top - 8 + body.scrollTop - body.getBoundingClientRect().bottom : body.scrollHeight - body.clientHeight;
+      // A result is scrolled into view. The set-up before it, and the events that led to it, may need scrolling.
+      const result = document.querySelector('[data-phase="finished"] .outcome')?.getBoundingClientRect();
+      const hidden = result ? result.height - body.clientHeight : body.scrollHeight - body.clientHeight;
       if (hidden > 4) return `${hidden} px of text are hidden`;
       return button && !atButton?.closest("button.act") ? "the button is covered" : "";
     });

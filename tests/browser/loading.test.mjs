@@ -85,7 +85,7 @@ test("every form of link shows its scenario's poster, and another run's is label
     ["?embed=1#?secret=Ab3xY", "chat/run"],
     ["#1~paxos.seed~4f2a.at~9s.end", "paxos/run", EXAMPLE],
     ["#1~raft.kill~server-1~1s.end", "raft/run", EXAMPLE],
-    ["#1~raft.step~2.end", "raft/run", EXAMPLE],
+    ["#1~raft.step~1.end", "raft/lesson"],
     [packed("swim", { seed: 7, cursor: { at: "2s" } }), "swim/run", EXAMPLE],
     ["#%221%7Equorum.at%7E1s.end%22", "quorum/run", EXAMPLE],
     ["?embed=1&t=5#1.pbft", "pbft/run", EXAMPLE],

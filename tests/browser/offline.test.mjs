@@ -44,8 +44,8 @@ test("after the first visit it works without a connection", async (t) => {
   await page.getByRole("dialog").waitFor();
   // The gallery, a page to read, and the figure in it.
   await page.goto(`${url}gallery.html`);
-  await page.locator(".card[data-name=swim] img").scrollIntoViewIfNeeded();
-  await page.waitForFunction(() => document.querySelector(".card[data-name=swim] img").naturalWidth > 0);
+  await page.locator(".card[data-name=raft] img").scrollIntoViewIfNeeded();
+  await page.waitForFunction(() => document.querySelector(".card[data-name=raft] img").naturalWidth > 0);
   await page.goto(`${url}s/raft/`);
   await page.locator("iframe").scrollIntoViewIfNeeded();
   const figure = await (await page.locator("iframe").elementHandle()).contentFrame();

@@ -61,15 +61,14 @@ export const STATES = [
     await page.locator(".troubles").waitFor();
   }],
   ["a lecture", "#1~chat.step~2.end", async (page) => {
+    await page.locator("#mode").click();
     await page.locator("#lecture").click();
     await page.locator(".page.lecture").waitFor();
   }],
   ["a guided step", "#1~chat.step~2.end", async (page) => {
-    await page.locator("#mode").click();
     await page.locator(".evidence-panel").waitFor();
   }],
   ["a challenge", "#1~overload.step~5.end", async (page) => {
-    await page.locator("#mode").click();
     await page.locator(".hints button").click();
   }],
   ["a step in an article", "?embed=1&lesson=1#1.chat", (page) => page.locator("button.answer").first().click()],

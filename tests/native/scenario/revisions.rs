@@ -1,4 +1,5 @@
 //! Links to the earlier revisions of challenges, which are graded as they were when they were handed out.
+#![expect(clippy::disallowed_methods, reason = "the tests read the stored revisions")]
 
 use std::fs;
 
