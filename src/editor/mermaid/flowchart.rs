@@ -40,6 +40,8 @@ pub struct Edge {
     pub from: usize,
     pub to: usize,
     pub heads: Heads,
+    /// Whether the stroke is dotted, as in `-.->`.
+    pub is_dotted: bool,
     pub label: String,
     pub line: usize,
 }

@@ -1,8 +1,28 @@
 //! Parses the statements of a flowchart (<https://mermaid.js.org/syntax/flowchart.html>). Styles and clicks are skipped.
+//!
+//! The graph is the one that Mermaid draws, with these deliberate differences:
+//!
+//! - Some text that Mermaid refuses is accepted, such as `a -> b` and a comment after a statement.
+//! - `a&b` is two nodes, not one name, and `%%` in a name starts a comment.
+//! - `;` ends `direction`, and a style that has a color. Mermaid drops or refuses the rest of the line.
+//! - The label of `a -- hello--> b` keeps its last `o` or `x`. Mermaid reads it as part of the arrow.
+//! - `x-->b` at the start of a line begins with the node `x`. Mermaid continues the previous line.
+//! - `a & a --> b` is one arrow, not two.
+//! - An entity after a style on the same line is decoded. Mermaid may drop its `;`.
+//! - `style` creates no node, and `; color:red` after it is more style, not a node.
+//! - `~~~` alone on a line is a Markdown fence, not an invisible arrow.
+//! - An arrow to or from a subgraph connects to nodes in it.
+
+mod label;
+mod lookahead;
+#[cfg(test)]
+mod tests;
 
 use super::error::{DiagramError, ErrorKind};
 use super::flowchart::{Edge, Flowchart, Heads, MAX_EDGES, Node, Shape, Subgraph};
 use super::source::Source;
+use label::plain_text;
+use lookahead::{gap, id_at, is_stroke, precedes_target, starts_with_arrow, starts_with_css};
 
 /// A scenario has at most 64 groups, and the import may add some.
 const MAX_NODES: usize = 60;
@@ -10,7 +30,7 @@ const MAX_SUBGRAPHS: usize = 64;
 /// The length of the text that an error quotes, in characters.
 const EXCERPT_CHARS: usize = 30;
 
-const SKIPPED_STATEMENTS: [&str; 7] = ["direction", "classDef", "style", "linkStyle", "click", "accTitle", "accDescr"];
+const SKIPPED_STATEMENTS: [&str; 5] = ["direction", "classDef", "style", "linkStyle", "click"];
 
 /// The delimiters of labels, longest first, with the shape that they draw.
 const SHAPES: [(&str, &str, Shape); 10] = [
@@ -24,6 +44,18 @@ const SHAPES: [(&str, &str, Shape); 10] = [
     ("(", ")", Shape::Other),
     ("{", "}", Shape::Other),
     (">", "]", Shape::Other),
+];
+
+/// The names in `@{ shape: … }` that suggest a kind of component, separated by spaces.
+const SHAPE_NAMES: [(&str, Shape); 4] = [
+    (
+        "cyl cylinder database db disk lin-cyl lined-cylinder datastore data-store bucket bow-rect bow-tie-rectangle \
+         stored-data win-pane window-pane internal-storage",
+        Shape::Cylinder,
+    ),
+    ("das h-cyl horizontal-cylinder subproc subprocess subroutine fr-rect framed-rectangle", Shape::Pipe),
+    ("circle circ dbl-circ double-circle doublecircle person", Shape::Circle),
+    ("hex hexagon prepare cloud", Shape::Hexagon),
 ];
 
 /// The strokes before and after a label in the middle of an arrow.
@@ -46,6 +78,12 @@ pub fn parse(source: &Source) -> Result<Flowchart, DiagramError> {
     Ok(parser.chart)
 }
 
+struct Link {
+    heads: Heads,
+    is_dotted: bool,
+    label: String,
+}
+
 struct Parser<'a> {
     rest: &'a str,
     line: usize,
@@ -58,7 +96,7 @@ struct Parser<'a> {
 
 impl<'a> Parser<'a> {
     fn statement(&mut self) -> Result<(), DiagramError> {
-        let word = self.peek_id();
+        let word = id_at(self.rest);
         let after = self.rest[word.len()..].trim_start_matches([' ', '\t']);
         // A node may have a keyword's name.
         let is_node = after.starts_with(['-', '=', '[', '(', '&']);
@@ -74,10 +112,28 @@ impl<'a> Parser<'a> {
                 self.advance(word.len());
             }
             "class" if !is_node => self.assign_class(),
-            _ if SKIPPED_STATEMENTS.contains(&word) && !is_node => _ = self.skip_while(|c| c != '\n'),
+            _ if matches!(word.split(':').next(), Some("accTitle" | "accDescr")) && !is_node => {
+                self.skip_while(|c| c != '\n');
+            }
+            _ if SKIPPED_STATEMENTS.contains(&word) && !is_node => self.skip_statement(),
             _ => self.chain()?,
         }
         Ok(())
+    }
+
+    /// Skips to the end of the line, or to a `;` that is outside quotes and parentheses and does not continue a style.
+    fn skip_statement(&mut self) {
+        loop {
+            self.skip_while(|c| !"\"(;\n".contains(c));
+            if self.eat("\"") {
+                self.skip_while(|c| c != '"' && c != '\n');
+                self.eat("\"");
+            } else if self.eat("(") {
+                self.skip_while(|c| c != ')' && c != '\n');
+            } else if !(self.eat(";") && starts_with_css(self.rest)) {
+                return;
+            }
+        }
     }
 
     fn open_subgraph(&mut self) -> Result<(), DiagramError> {
@@ -108,16 +164,25 @@ impl<'a> Parser<'a> {
     /// Reads `A & B --> C --> D`.
     fn chain(&mut self) -> Result<(), DiagramError> {
         let mut sources = self.nodes()?;
-        while !(self.rest.is_empty() || self.rest.starts_with(['\n', ';']) || self.rest.starts_with("%%")) {
+        while self.seek_link() {
             let line = self.line;
             let link = self.link()?;
-            self.skip_while(char::is_whitespace);
+            self.advance(gap(self.rest));
             if self.rest.is_empty() {
                 return Err(DiagramError { line, kind: ErrorKind::ExpectedNode(String::new()) });
             }
             let targets = self.nodes()?;
-            for ((heads, label), from) in link.iter().flat_map(|link| sources.iter().map(move |from| (link, *from))) {
-                let edge = |to: &usize| Edge { from, to: *to, heads: *heads, label: label.clone(), line };
+            for (Link { heads, is_dotted, label }, from) in
+                link.iter().flat_map(|link| sources.iter().map(move |from| (link, *from)))
+            {
+                let edge = |to: &usize| Edge {
+                    from,
+                    to: *to,
+                    heads: *heads,
+                    is_dotted: *is_dotted,
+                    label: label.clone(),
+                    line,
+                };
                 self.chart.edges.extend(targets.iter().map(edge));
                 if self.chart.edges.len() > MAX_EDGES {
                     return Err(self.error(ErrorKind::TooManyArrows(MAX_EDGES)));
@@ -126,6 +191,19 @@ impl<'a> Parser<'a> {
             sources = targets;
         }
         Ok(())
+    }
+
+    /// Returns whether the statement continues. Moves to a later line if that starts with an arrow.
+    fn seek_link(&mut self) -> bool {
+        let gap = gap(self.rest);
+        if gap == 0 {
+            return !self.rest.is_empty() && !self.rest.starts_with(';');
+        }
+        let continues = starts_with_arrow(&self.rest[gap..]);
+        if continues {
+            self.advance(gap);
+        }
+        continues
     }
 
     fn nodes(&mut self) -> Result<Vec<usize>, DiagramError> {
@@ -142,7 +220,7 @@ impl<'a> Parser<'a> {
     }
 
     fn node(&mut self) -> Result<usize, DiagramError> {
-        let id = self.peek_id();
+        let id = id_at(self.rest);
         if id.is_empty() {
             return Err(self.error(ErrorKind::ExpectedNode(self.excerpt())));
         }
@@ -155,7 +233,8 @@ impl<'a> Parser<'a> {
             let (id, shape, line) = (id.to_owned(), Shape::Other, self.line);
             nodes.push(Node { id, label: String::new(), shape, classes: Vec::new(), subgraph: None, line });
         }
-        let is_inside_own = |own| self.open.is_some_and(|open| self.chart.subgraphs[open].parent == Some(own));
+        let mut open = std::iter::successors(self.open, |inner| self.chart.subgraphs[*inner].parent);
+        let is_inside_own = |own| open.any(|around| around == own);
         if self.chart.nodes[index].subgraph.is_none_or(is_inside_own) {
             self.chart.nodes[index].subgraph = self.open;
         }
@@ -169,7 +248,7 @@ impl<'a> Parser<'a> {
         }
         self.skip_blanks();
         if self.eat(":::") {
-            let class = self.advance(self.peek_id().len());
+            let class = self.advance(id_at(self.rest).len());
             self.chart.nodes[index].classes.push(class.to_owned());
         }
         Ok(index)
@@ -188,71 +267,94 @@ impl<'a> Parser<'a> {
                 return Err(unclosed);
             }
             self.skip_blanks();
-            let value =
-                if self.eat("\"") { self.until("\"")? } else { self.skip_while(|c| !",}\n".contains(c)).trim() };
+            let value = self.property_value()?;
             let node = &mut self.chart.nodes[node];
-            match (key, value) {
-                ("label", _) => node.label = plain_text(value),
-                ("shape", "cyl" | "cylinder" | "database" | "db" | "disk" | "lin-cyl") => node.shape = Shape::Cylinder,
-                ("shape", "das" | "h-cyl" | "horizontal-cylinder" | "subproc" | "subroutine") => {
-                    node.shape = Shape::Pipe
+            match key {
+                "label" => node.label = plain_text(&value),
+                "shape" => {
+                    let known = SHAPE_NAMES.iter().find(|(names, _)| names.split(' ').any(|name| name == value));
+                    node.shape = known.map_or(Shape::Other, |(_, shape)| *shape);
                 }
-                ("shape", "circle" | "circ" | "dbl-circ" | "person") => node.shape = Shape::Circle,
-                ("shape", "hex" | "hexagon" | "cloud") => node.shape = Shape::Hexagon,
                 _ => {}
             }
         }
     }
 
+    /// Reads a YAML scalar. Between single quotes, `''` is an apostrophe.
+    fn property_value(&mut self) -> Result<String, DiagramError> {
+        if self.eat("\"") {
+            return Ok(self.until("\"")?.to_owned());
+        }
+        let mut parts = Vec::new();
+        while self.rest.strip_prefix('\'').is_some_and(|rest| rest.contains('\'')) {
+            self.advance(1);
+            parts.push(self.until("'")?);
+        }
+        Ok(parts.join("'") + self.skip_while(|c| !",}\n".contains(c)).trim())
+    }
+
     /// Reads an arrow with its label. Returns `None` for an invisible one.
-    fn link(&mut self) -> Result<Option<(Heads, String)>, DiagramError> {
+    fn link(&mut self) -> Result<Option<Link>, DiagramError> {
         let unexpected = self.error(ErrorKind::ExpectedArrow(self.excerpt()));
-        let id = self.peek_id();
+        let id = id_at(self.rest);
         if self.rest[id.len()..].starts_with('@') {
             self.edge_ids.push(id);
             self.advance(id.len() + 1);
         }
-        let has_tail = ["<", "x", "o"].iter().any(|tail| self.eat(tail));
+        let tail = ["<", "x", "o"].iter().position(|tail| self.eat(tail));
         let stroke = self.skip_while(is_stroke);
-        let mut has_head = self.head();
+        let mut head = self.head(stroke.len() > 1 && stroke.ends_with(['-', '=']));
         let mut label = String::new();
-        if stroke.is_empty() || stroke.len() == 1 && !has_head {
+        if stroke.is_empty() || stroke.len() == 1 && head.is_none() {
             return Err(unexpected);
-        } else if let Some((_, closing)) = LABEL_STROKES.iter().find(|(opening, _)| *opening == stroke && !has_head) {
+        } else if let Some((_, closing)) =
+            LABEL_STROKES.iter().find(|(opening, _)| *opening == stroke && head.is_none())
+        {
             label = self.label(closing)?;
             self.skip_while(is_stroke);
-            has_head = self.head();
+            head = self.head(true);
         }
-        self.skip_blanks();
+        self.advance(gap(self.rest));
         if self.eat("|") {
             label = self.label("|")?;
         }
-        let heads = match (has_tail, has_head) {
-            (true, true) => Heads::Both,
-            (false, true) => Heads::One,
-            (_, false) => Heads::None,
+        let heads = match head {
+            None => Heads::None,
+            _ if head == tail => Heads::Both,
+            _ => Heads::One,
         };
-        Ok((!stroke.starts_with('~')).then_some((heads, label)))
+        Ok((!stroke.starts_with('~')).then_some(Link { heads, is_dotted: stroke.contains('.'), label }))
     }
 
-    /// Reads `>`, or `x` or `o` unless they begin a name.
-    fn head(&mut self) -> bool {
-        [">", "x ", "o "].iter().any(|head| self.eat(head))
+    /// Reads `>`, `x` or `o`, and returns its index in that list. A letter may instead begin a label or a name.
+    fn head(&mut self, is_stroke_complete: bool) -> Option<usize> {
+        let heads = if is_stroke_complete && precedes_target(self.rest) { [">", "x", "o"] } else { [">", "x ", "o "] };
+        heads.iter().position(|head| self.eat(head))
     }
 
     /// Reads a label and its closing delimiter. Only quoted text may contain the delimiter.
     fn label(&mut self, closing: &'static str) -> Result<String, DiagramError> {
         let unclosed = self.error(ErrorKind::Unclosed(closing));
-        // The slashes of a parallelogram are inside its brackets.
-        self.skip_while(|c| " /\\".contains(c));
-        let quoted = if self.eat("\"") { Some(self.until("\"")?) } else { None };
+        // The slashes of a parallelogram and the dashes of an ellipse are inside its brackets.
+        let is_side = |c| matches!((closing, c), ("]", '/' | '\\') | (")", '-'));
+        let side = self.advance(usize::from(self.rest.starts_with(is_side)));
+        self.skip_blanks();
+        let quoted = if self.eat("\"") { self.until("\"")? } else { "" };
         // A label may span lines, but a later statement in it means that the delimiter belongs to that.
         let is_label =
             |text: &str| !text.contains('\n') || !text.contains(['[', '(', '{', '|']) && !text.contains("--");
         let length = self.rest.find(closing).filter(|length| is_label(&self.rest[..*length])).ok_or(unclosed)?;
-        let unquoted = self.advance(length).trim_end_matches(['/', '\\']);
+        let mut unquoted = self.advance(length);
         self.eat(closing);
-        Ok(plain_text(quoted.unwrap_or(unquoted)))
+        if closing == ".-" {
+            // The closing stroke may be longer, as in `-..->`.
+            unquoted = unquoted.trim_end_matches(['.', '-']);
+        }
+        let parts = match unquoted.strip_suffix(is_side) {
+            Some(inner) if !side.is_empty() => ["", quoted, inner],
+            _ => [side, quoted, unquoted],
+        };
+        Ok(plain_text(&parts.concat()))
     }
 
     fn until(&mut self, closing: &'static str) -> Result<&'a str, DiagramError> {
@@ -260,15 +362,6 @@ impl<'a> Parser<'a> {
         let text = self.advance(length);
         self.eat(closing);
         Ok(text)
-    }
-
-    /// Returns the name at the cursor. Punctuation belongs to it only before a letter or digit.
-    fn peek_id(&self) -> &'a str {
-        let is_letter = |c: char| c.is_alphanumeric() || c == '_' || !c.is_ascii() && !c.is_whitespace();
-        let continues = |(index, c): &(usize, char)| {
-            is_letter(*c) || *index > 0 && "-./:".contains(*c) && self.rest[index + 1..].starts_with(is_letter)
-        };
-        &self.rest[..self.rest.char_indices().find(|next| !continues(next)).map_or(self.rest.len(), |(index, _)| index)]
     }
 
     fn advance(&mut self, length: usize) -> &'a str {
@@ -301,27 +394,4 @@ impl<'a> Parser<'a> {
     fn error(&self, kind: ErrorKind) -> DiagramError {
         DiagramError { line: self.line, kind }
     }
-}
-
-fn is_stroke(c: char) -> bool {
-    "-=.~".contains(c)
-}
-
-/// Removes HTML tags, Markdown emphasis, entities and icons from a label. Line breaks become `\n`.
-fn plain_text(label: &str) -> String {
-    const REPLACEMENTS: [(&str, &str); 7] =
-        [("\\n", "\n"), ("#quot;", "\""), ("&quot;", "\""), ("&amp;", "&"), ("&nbsp;", " "), ("`", ""), ("*", "")];
-    let mut pieces = label.split('<');
-    let mut text = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        text.extend(match piece.split_once('>') {
-            Some((tag, after)) if tag.to_ascii_lowercase().starts_with("br") => ["\n", after],
-            Some((_, after)) => ["", after],
-            None => ["<", piece],
-        });
-    }
-    let text = REPLACEMENTS.iter().fold(text, |text, (from, to)| text.replace(from, to));
-    let without_icons =
-        |line: &str| line.split_whitespace().filter(|word| !word.contains(":fa-")).collect::<Vec<_>>().join(" ");
-    text.lines().map(without_icons).filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
 }
