@@ -44,7 +44,7 @@ pub fn starts_with_css(text: &str) -> bool {
     after_name.starts_with(':')
         && !starts_with_arrow(&next[gap(next)..])
         && !statement.trim_start().starts_with("subgraph")
-        && !["--", "==", "-.", "::", "["].iter().any(|syntax| statement.contains(syntax))
+        && !["--", "==", "-.", "::", "[", "@{", "(\"", "(-"].iter().any(|syntax| statement.contains(syntax))
 }
 
 /// Returns whether a node or `|` follows the first letter. It does not in `a --order placed--> b` or `a---x[X]`.
