@@ -76,7 +76,7 @@ crate::config! {
         window: u32 = 0, in 0, 1000000;
         /// The limit on a server's requests in flight under bounded-load-hash, as a percentage of the average.
         bound: u32 = 125, in 100, 10000, "%";
-        /// The share of servers with an open circuit breaker at which no further breaker opens.
+        /// The largest share of servers that may have an open circuit breaker.
         max_ejection_percent: u32 = 100, in 0, 100, "%";
         /// The share of healthy servers below which circuit breakers are ignored and all servers get requests; 0
         /// disables this.

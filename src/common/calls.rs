@@ -4,10 +4,18 @@ use crate::model::{CallRole, KINDS, KindInfo, Message, Settings, find_kind};
 use crate::sim::Template;
 
 use super::balancing::{BalancingConfig, BalancingPolicy};
+use super::request_type::TypeFilter;
 use super::rpc::{CallPolicy, RpcConfig};
 
 /// The largest [replicated](CallRole::is_replicated) group, whose nodes form a full mesh.
 pub(crate) const MAX_REPLICAS: u32 = 16;
+
+/// The settings of an arrow from a caller that [has routes](CallRole::has_routes).
+pub(crate) const ROUTE_SETTINGS: [&str; 2] = ["types", "share"];
+
+/// The words of a name that distinguish the copies of a service.
+const COPY_WORDS: &str = "one two three four primary secondary standby backup main blue green canary stable old new replica \
+                          instance node pod server host vm az zone east west north south central us eu asia";
 
 crate::choice! {
     /// The requests that need a dependency.
@@ -38,6 +46,10 @@ crate::config! {
         /// The connections that each instance of the caller keeps open to each database node. A query waits for a free one
         /// for at most `max_wait`. With 0, callers share the database's connections, as through a pooling proxy.
         pool_size: u32 = 0, in 0, 10000;
+        /// The request types that make this call, such as "browse, search"; empty for all.
+        types: TypeFilter = TypeFilter::default();
+        /// Whether the request continues without waiting for this call, whose result is ignored (fire and forget).
+        asynchronous: bool = false;
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;
@@ -96,4 +108,11 @@ pub(crate) fn needs_backend(kind: &str, settings: &Settings) -> bool {
 pub(crate) fn can_scale(controller: &str, target: &str) -> bool {
     CallRole::of(controller) == CallRole::Autoscaler
         && matches!(CallRole::of(target), CallRole::Service | CallRole::Worker)
+}
+
+/// Returns the part of a group's name that its copies share: `web` for `web2` and `web-server-east`.
+pub(crate) fn service_name(group: &str) -> String {
+    let words = group.split(|c: char| !c.is_ascii_alphabetic());
+    let is_copy = |word: &str| word.len() < 2 || COPY_WORDS.split(' ').any(|listed| listed.eq_ignore_ascii_case(word));
+    words.filter(|word| !is_copy(word)).collect::<Vec<_>>().join("-")
 }

@@ -18,6 +18,7 @@ pub(crate) mod panels;
 pub mod post;
 pub mod rendezvous;
 pub mod request;
+pub(crate) mod request_type;
 pub mod ring;
 pub mod rpc;
 pub mod state_machine;

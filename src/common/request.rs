@@ -10,13 +10,20 @@ use crate::sim::{Micros, SkipIfDefault, Time};
 
 pub use super::failure::FailureReason;
 use super::failure::RequestResult;
+use super::request_type::RequestType;
+
+/// The parts of [`RequestMeta::class`], from its lowest bit. They share the field because a released type cannot grow.
+const PRIORITY_MASK: u32 = 0x7f;
+const PRIMARY_READ_FLAG: u32 = 0x80;
+const TYPE_SHIFT: u32 = 8;
+pub(crate) const MAX_TYPE_ID: u32 = u32::MAX >> TYPE_SHIFT;
 
 /// A request's metadata, which servers propagate to downstream calls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct RequestMeta {
     /// The key for hash-based routing.
     pub key: u64,
-    /// The priority class; 0 is served first.
+    /// The priority class; 0 is served first. The bits from 128 up are reserved.
     pub class: u32,
     /// The deadline, on the clock of the caller that set it.
     pub deadline: SkipIfDefault<Option<Time>>,
@@ -26,6 +33,28 @@ pub struct RequestMeta {
     pub tied: SkipIfDefault<bool>,
     /// Whether it changes data, so that neither a cache nor a read replica can serve it.
     pub write: SkipIfDefault<bool>,
+}
+
+impl RequestMeta {
+    /// Returns the value of [`RequestMeta::class`].
+    pub(crate) fn pack_class(priority: u32, request_type: Option<&RequestType>, reads_primary: bool) -> u32 {
+        let flag = if reads_primary { PRIMARY_READ_FLAG } else { 0 };
+        request_type.map_or(0, |request_type| request_type.id << TYPE_SHIFT) | flag | priority
+    }
+
+    fn priority(&self) -> u32 {
+        self.class & PRIORITY_MASK
+    }
+
+    /// Returns the ID of its [`RequestType`], or 0.
+    pub(crate) fn type_id(&self) -> u32 {
+        self.class >> TYPE_SHIFT
+    }
+
+    /// Returns whether a database's replica must forward it to the primary.
+    pub(crate) fn needs_primary(&self) -> bool {
+        self.write.0 || self.class & PRIMARY_READ_FLAG != 0
+    }
 }
 
 /// A message between a caller and a server.
@@ -118,8 +147,11 @@ impl WireMessage for Message {
     }
     fn label(&self) -> String {
         match self {
-            Message::Request { about, .. } if about.write.0 => tr!("write request"),
-            Message::Request { .. } => tr!("request"),
+            Message::Request { about, .. } => match RequestType::of(about) {
+                Some(request_type) => request_type.name.to_owned(),
+                None if about.write.0 => tr!("write request"),
+                None => tr!("request"),
+            },
             Message::Response { .. } => tr!("response"),
             Message::Refused { .. } => tr!("refused"),
             Message::Begun { .. } => tr!("work started"),
@@ -139,7 +171,7 @@ impl WireMessage for Message {
         }
     }
     fn class(&self) -> u32 {
-        if let Message::Request { about: meta, .. } = self { meta.class } else { 0 }
+        if let Message::Request { about: meta, .. } = self { meta.priority() } else { 0 }
     }
     fn number(&self) -> Option<u64> {
         if let Message::Request { attempt, .. } = self { Some(*attempt) } else { None }
@@ -149,11 +181,10 @@ impl WireMessage for Message {
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         match self {
-            Message::Request { attempt, about: RequestMeta { key, class, deadline, work, tied, write } } => {
+            Message::Request { attempt, about: meta @ RequestMeta { key, deadline, work, tied, write, .. } } => {
                 let mut fields = vec![("number", attempt.to_string()), ("key", key.to_string())];
-                if *class > 0 {
-                    fields.push(("class", class.to_string()));
-                }
+                fields.extend((meta.priority() > 0).then(|| ("class", meta.priority().to_string())));
+                fields.extend(RequestType::of(meta).map(|request_type| ("type", request_type.name.to_owned())));
                 fields.extend(deadline.0.map(|deadline| ("deadline", deadline.to_string())));
                 fields.extend(work.0.map(|work| ("work", work.to_string())));
                 fields.extend(tied.0.then(|| ("tied", "yes".to_owned())));

@@ -614,7 +614,13 @@ impl RpcClient {
         self.send_queued(port, policy);
     }
 
-    fn fail(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64, reason: FailureReason) -> CallOutcome {
+    pub(crate) fn fail(
+        &mut self,
+        port: &mut RpcPort,
+        policy: &CallPolicy,
+        call_id: u64,
+        reason: FailureReason,
+    ) -> CallOutcome {
         self.last_failure.0 = reason;
         self.finish(port, policy, call_id, CallOutcome::Refused(call_id))
     }

@@ -275,6 +275,7 @@ impl Editor {
         let has_own_settings =
             is_call && kind_of(self.tree(), from).is_some_and(|kind| kind.call_role.has_call_settings());
         let mut rows = self.rows_at(&path, names);
+        let siblings = |links: &[Tree]| links.iter().filter(|link| is_call && link_ends(link).0 == from).count();
         let mut featured = Vec::new();
         if is_call {
             let group = format!("groups[{}]", group_index(self.tree(), from)?);
@@ -282,6 +283,20 @@ impl Editor {
                 true => (format!("{path}.call"), None),
                 false => (format!("{group}.config"), Some(self.rows_at(&group, names))),
             };
+            let has_types =
+                items(self.tree(), "groups").iter().any(|group| !path::text(group, "config.mix").is_empty());
+            let has_routes = kind_of(self.tree(), from).is_some_and(|kind| kind.call_role.has_routes());
+            let has_choice = has_routes && siblings(links) > 1;
+            for (name, label, is_shown) in [
+                ("types", "Request types", has_choice || has_own_settings && has_types),
+                ("share", "Share of the requests", has_choice),
+                ("window", "Bulkhead (calls at once)", has_own_settings && has_types),
+            ] {
+                let is_shown =
+                    is_shown || has_routes && path::get(self.tree(), &format!("{path}.call.{name}")).is_some();
+                featured
+                    .extend(is_shown.then(|| feature_row(&mut rows, &format!("{path}.call.{name}"), label)).flatten());
+            }
             let source = shared.as_mut().unwrap_or(&mut rows);
             let has_pool =
                 has_own_settings && kind_of(self.tree(), to).is_some_and(|kind| kind.call_role == CallRole::Database);
@@ -292,7 +307,6 @@ impl Editor {
                     .filter_map(|(name, label)| feature_row(source, &format!("{table}.{name}"), label)),
             );
         }
-        let siblings = |links: &[Tree]| links.iter().filter(|link| is_call && link_ends(link).0 == from).count();
         let is_shared = !has_own_settings && !featured.is_empty() && siblings(links) > 1;
         featured.extend(feature_row(&mut rows, &format!("{path}.delay"), "Network delay"));
         rows.retain(|row| !row.at.ends_with(".between") && (has_own_settings || !row.at.ends_with(".call")));

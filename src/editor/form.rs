@@ -352,7 +352,7 @@ fn setting_control(field: &'static Field, stored: Option<&Tree>) -> Control {
             text: stored.map(to_input_text).unwrap_or_default(),
             usual: (field.default)().to_string(),
             offered: Vec::new(),
-            long: kind == FieldKind::Script,
+            long: kind == FieldKind::Script && field.name != "types",
         },
     }
 }

@@ -16,6 +16,9 @@ use super::mermaid::{Diagram, to_mermaid};
 use super::references::link_index;
 use super::{Control, Editor, FormRow, Insertion, Preset, RunNames, path};
 
+mod remedies;
+mod request_types;
+
 const TWO_REGIONS: &str = "subgraph US\n far[far API] --> db\n end
     subgraph EU\n users --> near[near API] --> copy[(copy)]\n end
     users --> far\n db --> copy";

@@ -40,7 +40,12 @@ impl CallRole {
         !matches!(self, Self::None | Self::Leaf | Self::Database | Self::Autoscaler)
     }
 
-    /// Returns whether each call has its own settings. Other callers balance over all their callees as one pool.
+    /// Returns whether it sends each request along one of its arrows, which can choose requests by type or share.
+    pub fn has_routes(self) -> bool {
+        matches!(self, Self::Clients | Self::Proxy)
+    }
+
+    /// Returns whether each call has its own timeout, retries and so on. Other callers have one set for all.
     pub fn has_call_settings(self) -> bool {
         matches!(self, Self::Service | Self::Worker)
     }

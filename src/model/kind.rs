@@ -53,17 +53,24 @@ pub(crate) struct FixedSetting {
     pub name: &'static str,
     /// A clause that follows "because".
     pub reason: &'static str,
+    /// Whether it can be changed for the node's next start.
+    pub allows_restart: bool,
 }
 
 impl FixedSetting {
     /// Declares a setting that describes only the state in which a node starts.
     pub const fn initial_state(name: &'static str) -> FixedSetting {
-        FixedSetting { name, reason: "it sets only the initial state" }
+        FixedSetting { name, reason: "it sets only the initial state", allows_restart: true }
     }
 
     /// Declares a setting that determines what a node does when it starts.
     pub const fn startup(name: &'static str) -> FixedSetting {
-        FixedSetting { name, reason: "it takes effect only at startup" }
+        FixedSetting { name, reason: "it takes effect only at startup", allows_restart: true }
+    }
+
+    /// Declares a setting on which other nodes or stored data depend, so that not even a restart can change it.
+    pub const fn permanent(name: &'static str, reason: &'static str) -> FixedSetting {
+        FixedSetting { name, reason, allows_restart: false }
     }
 }
 

@@ -180,6 +180,15 @@ impl Badge {
     }
 }
 
+/// What limits an architecture at one moment, in sentences with measured values.
+#[derive(Default)]
+pub(crate) struct Diagnosis {
+    /// The groups that are down or have no capacity left.
+    pub exhausted: Vec<String>,
+    /// The groups whose threads mostly wait for another.
+    pub waiting: Vec<String>,
+}
+
 /// Returns a node's badge, given the true time. Times in a node's state are on its own clock.
 pub(crate) type BadgeFn = fn(&Node, Time) -> Option<Badge>;
 
@@ -197,6 +206,7 @@ pub(crate) struct StateView {
     pub observers: fn() -> Vec<Box<dyn Observer>>,
     /// Finds the [`bottleneck`] of an architecture.
     pub bottleneck: fn(&Scope) -> Option<(u32, f32)>,
+    pub diagnose: fn(&Scope) -> Diagnosis,
     pub subjects: &'static [Subject],
 }
 
@@ -208,6 +218,7 @@ impl StateView {
         message_hue: |_| None,
         observers: Vec::new,
         bottleneck: |_| None,
+        diagnose: |_| Diagnosis::default(),
         subjects: &[],
     };
 }
@@ -248,6 +259,15 @@ pub(crate) fn cards(scope: &Scope, id: &str) -> Vec<Card> {
 /// Returns the template and utilization of the group that limits throughput, or would be the first to.
 pub(crate) fn bottleneck(scope: &Scope) -> Option<(u32, f32)> {
     VIEWS.iter().find_map(|view| (view.bottleneck)(scope))
+}
+
+pub(crate) fn diagnose(scope: &Scope) -> Diagnosis {
+    let mut all = Diagnosis::default();
+    for Diagnosis { exhausted, waiting } in VIEWS.iter().map(|view| (view.diagnose)(scope)) {
+        all.exhausted.extend(exhausted);
+        all.waiting.extend(waiting);
+    }
+    all
 }
 
 /// Returns the views of the systems that have a matching component kind, in registry order.

@@ -199,7 +199,7 @@ impl SimAction {
                     let (field, value) = released.unwrap_or_else(|| (field.clone(), value.clone()));
                     Command::Dial { node, field: field.into(), value }
                 })?;
-                check_changes(&commands, world)?;
+                check_changes(&commands, document, world)?;
                 Ok(commands)
             }
             SimAction::Dial { dial: name, value } => {
@@ -210,7 +210,7 @@ impl SimAction {
                     field: field.clone(),
                     value: value.clone(),
                 })?;
-                check_changes(&commands, world)?;
+                check_changes(&commands, document, world)?;
                 // Update the template too, so that members added later, such as replacements, get the same value.
                 let template = world.templates().iter().position(|template| *template.name == *parameter.group);
                 let preset =

@@ -1,14 +1,16 @@
 //! Refuses changes to the settings that a component declares as [fixed](crate::model::FixedSetting).
+//!
+//! Most of them can still change for the next start: while the node is down, or if the document restarts it later.
 
 use crate::model::{KindInfo, World, find_kind};
-use crate::sim::Command;
+use crate::sim::{Command, Status, Time};
 
 use super::action::selector_scope;
 use super::{Document, Problem, ProblemKind, SimAction};
 
 /// Explains why a setting cannot be changed during a run, if that is so.
-fn refusal(kind: &KindInfo, setting: &str) -> Option<String> {
-    let fixed = kind.fixed_setting(setting)?;
+fn refusal(kind: &KindInfo, setting: &str, will_restart: bool) -> Option<String> {
+    let fixed = kind.fixed_setting(setting).filter(|fixed| !(fixed.allows_restart && will_restart))?;
     Some(tr!("\"{}\" cannot be changed during a run, because {}", kind.setting_name(fixed.name), fixed.reason))
 }
 
@@ -16,11 +18,13 @@ fn refusal(kind: &KindInfo, setting: &str) -> Option<String> {
 ///
 /// # Errors
 /// Returns the reason why the setting is fixed.
-pub(super) fn check_changes(commands: &[Command], world: &World) -> Result<(), Problem> {
+pub(super) fn check_changes(commands: &[Command], document: &Document, world: &World) -> Result<(), Problem> {
     let refused = commands.iter().find_map(|command| {
-        let Command::Dial { node, field, value } = command else { return None };
-        let node = world.node(*node).filter(|node| node.has_booted())?;
-        refusal(find_kind(node.kind)?, field).filter(|_| node.get(field).as_ref() != Some(value))
+        let Command::Dial { node: id, field, value } = command else { return None };
+        let node = world.node(*id).filter(|node| node.has_booted())?;
+        let is_down = matches!(node.status, Status::Crashed | Status::Starting);
+        let will_restart = is_down || document.restarts(&|target| world.matches_target(*id, target), world.now());
+        refusal(find_kind(node.kind)?, field, will_restart).filter(|_| node.get(field).as_ref() != Some(value))
     });
     refused.map_or(Ok(()), |message| Err(Problem::of(ProblemKind::FixedSetting, "", message)))
 }
@@ -30,7 +34,8 @@ impl Document {
     pub(super) fn fixed_setting_warnings(&self) -> Vec<Problem> {
         let mut warnings = Vec::new();
         for (index, load) in self.load.iter().enumerate() {
-            let refusal = self.refusal_for(&load.group, &load.field);
+            let last_change = load.steps.last().map_or(Time::ZERO, |step| step.at);
+            let refusal = self.refusal_for(&load.group, &load.field, last_change);
             warnings.extend(
                 refusal.map(|message| Problem::of(ProblemKind::FixedSetting, format!("load[{index}].field"), message)),
             );
@@ -40,7 +45,8 @@ impl Document {
             let actions = trigger.then.iter().take_while(|action| !matches!(action, SimAction::Add { .. }));
             for (index, action) in actions.enumerate() {
                 let setting = self.setting_changed_by(action);
-                let refusal = setting.and_then(|(target, setting)| self.refusal_for(target, setting));
+                let at = trigger.at.unwrap_or_default();
+                let refusal = setting.and_then(|(target, setting)| self.refusal_for(target, setting, at));
                 let path = || format!("cues[{trigger_index}].then[{index}]");
                 warnings.extend(refusal.map(|message| Problem::of(ProblemKind::FixedSetting, path(), message)));
             }
@@ -60,11 +66,19 @@ impl Document {
         }
     }
 
-    /// Explains why a setting of a node or group cannot be changed, if that is so.
-    fn refusal_for(&self, target: &str, setting: &str) -> Option<String> {
+    /// Returns whether an event may restart a matching node or group from this time on.
+    fn restarts(&self, is_match: &dyn Fn(&str) -> bool, from: Time) -> bool {
+        let later = self.cues.iter().filter(|trigger| trigger.at.is_none_or(|at| at >= from));
+        let mut actions = later.flat_map(|trigger| &trigger.then);
+        actions.any(|action| matches!(action, SimAction::Restart { node } if selector_scope(node).is_none_or(is_match)))
+    }
+
+    /// Explains why a setting of a node or group cannot be changed at this time, if that is so.
+    fn refusal_for(&self, target: &str, setting: &str, at: Time) -> Option<String> {
         let named = self.groups.iter().find(|group| group.name == target);
         let group = named.or_else(|| self.groups.iter().find(|group| group.matches_name(target)))?;
-        refusal(find_kind(&group.kind)?, setting).filter(|_| group.count > 0)
+        let is_match = |other: &str| other == target || other == group.name;
+        refusal(find_kind(&group.kind)?, setting, self.restarts(&is_match, at)).filter(|_| group.count > 0)
     }
 }
 
@@ -102,7 +116,7 @@ mod tests {
             let document = builtin(name).expect("built-in scenario");
             assert_eq!(document.fixed_setting_warnings(), [], "{name}");
             for parameter in &document.dials {
-                assert_eq!(document.refusal_for(&parameter.group, &parameter.field), None, "{name}");
+                assert_eq!(document.refusal_for(&parameter.group, &parameter.field, Time(u64::MAX)), None, "{name}");
             }
         }
     }

@@ -20,6 +20,7 @@ mod condition;
 pub(crate) mod course;
 #[cfg(test)]
 mod declaration_tests;
+mod design_warnings;
 mod display_names;
 mod document;
 mod fault_plan;

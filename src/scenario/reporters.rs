@@ -4,6 +4,7 @@
 //! the run does. Such a document still opens, because released documents must, but it gets a warning and the check has
 //! no verdict.
 
+use crate::common::request_type::Mix;
 use crate::model::names::{Vocabulary, choice_name};
 use crate::model::{Event, KindInfo, MESSAGE_COUNTERS, Metric, Unit, World, engine_metrics, find_kind};
 use crate::sim::{Value, nearest};
@@ -71,6 +72,7 @@ impl Document {
         }
         warnings.extend(self.fixed_setting_warnings());
         warnings.extend(self.ineffective_parts());
+        warnings.extend(self.design_warnings());
         warnings
     }
 
@@ -172,7 +174,12 @@ impl<'a> Reporters<'a> {
 
     fn metrics(&self, target: Option<&str>) -> impl Iterator<Item = &'static Metric> {
         let enabled = move |(kind, group): (&'static KindInfo, Option<&'a Group>)| {
-            kind.metrics.iter().filter(move |metric| group.is_none_or(|group| self.is_enabled(metric, kind, group)))
+            let own = kind
+                .metrics
+                .iter()
+                .filter(move |metric| group.is_none_or(|group| self.is_enabled(metric, kind, group)));
+            let types = group.into_iter().flat_map(|group| Mix::in_settings(&group.config).types());
+            own.chain(types.flat_map(|request_type| [&request_type.latency, &request_type.failures]))
         };
         self.components_at(target).flat_map(enabled)
     }

@@ -1,6 +1,6 @@
 //! Which servers may get requests: the limits on ejection, and the failover of the nearest policy.
 //!
-//! The limits follow Envoy. A server is ejected only while the ejected share is below `max_ejection_percent`. If the
+//! The limits follow Envoy. A server is ejected only if the ejected share stays within `max_ejection_percent`. If the
 //! healthy share falls below `panic_threshold`, ejections are ignored, so that the last servers do not get all the load.
 //!
 //! The nearest policy suspects a server after consecutive failures, and then sends it only an occasional trial request.
@@ -53,7 +53,7 @@ impl ServerSelector {
     }
 
     pub(super) fn may_eject_another(&self, config: &BalancingConfig) -> bool {
-        self.open() * 100 < self.servers.len() * config.max_ejection_percent as usize
+        (self.open() + 1) * 100 <= self.servers.len() * config.max_ejection_percent as usize
     }
 
     /// Returns a test of whether a server can take a request now.

@@ -45,6 +45,9 @@ impl Design {
             design.configure(clients, json!({ "population": 4, "think": "100ms" }));
         }
         design.add_pool(clients, 0);
+        if seed % 3 == 1 {
+            design.add_types(clients);
+        }
         if style == Style::Wild {
             (0..design.groups.len()).for_each(|group| design.scramble(group));
         }
@@ -155,6 +158,19 @@ impl Design {
         let callee = self.add_callee(depth + 1);
         self.link(caller, callee, Some(json!({})));
         callee
+    }
+
+    /// Makes the clients send two types, and routes the second to a branch of its own, at the first proxy if there is one.
+    fn add_types(&mut self, clients: usize) {
+        self.configure(clients, json!({ "mix": "browse 60%, checkout" }));
+        let entry = clients + 1;
+        let router = if self.kind(entry) == "dispatcher" && self.groups[entry]["config"]["announced"].is_null() {
+            entry
+        } else {
+            clients
+        };
+        let branch = self.add_callee(MAX_DEPTH - 1);
+        self.link(router, branch, Some(json!({ "types": "checkout" })));
     }
 
     /// Adds a component that serves requests, with everything that it calls.

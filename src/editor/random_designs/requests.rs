@@ -128,6 +128,10 @@ pub fn every_request_ends_once_and_every_error_has_its_reason(seeds: u64) {
         let (run, ledger) = run_and_settle(&mut design, true);
         assert_eq!(run.world.halted(), None, "{design}");
         assert_eq!(count(&run, "arrivals"), count(&run, "sojourn") + errors(&run), "{design}");
+        let types = run.document().request_types();
+        let typed: u64 =
+            types.iter().map(|typed| count(&run, typed.latency.name) + count(&run, typed.failures.name)).sum();
+        assert!(types.is_empty() || typed == count(&run, "arrivals"), "{design}");
         assert_eq!(ledger.reused_ids, 0, "{design}");
         assert!(ledger.responses.values().all(|responses| *responses <= 1), "an attempt ends twice; {design}");
 

@@ -15,7 +15,7 @@ pub fn chance(rng: &mut RngStream, probability: f64) -> bool {
 /// Returns values that matter in a run of a few seconds, or none if the setting cannot be changed during a run.
 pub fn candidates(kind: &str, field: &Field) -> Vec<Json> {
     let values = match ((field.kind)(), kind, field.name) {
-        (.., "replication" | "metric" | "partitions") => json!([]),
+        (.., "replication" | "metric" | "partitions" | "strict") => json!([]),
         (FieldKind::Flag, ..) => json!([true, false]),
         (FieldKind::Choice(choices), ..) => json!(choices),
         (FieldKind::Law | FieldKind::Shares | FieldKind::Script, ..) => json!([]),
@@ -31,7 +31,10 @@ pub fn candidates(kind: &str, field: &Field) -> Vec<Json> {
         (.., "ttl" | "grace" | "visibility" | "failover_time") => json!(["200ms", "1s", "3s"]),
         (.., "cooldown" | "stabilization") => json!(["0s", "3s"]),
         (.., "peak_start" | "peak_duration") => json!(["1s", "4s"]),
-        (.., "write_fraction" | "fails" | "ratio" | "contention" | "coherency" | "share" | "tolerance") => {
+        (
+            ..,
+            "write_fraction" | "fails" | "ratio" | "contention" | "coherency" | "share" | "tolerance" | "ttl_jitter",
+        ) => {
             json!([0, 0.1, 0.6])
         }
         (.., "cv2" | "beta" | "budget") => json!([0.5, 4, 30]),
@@ -40,7 +43,7 @@ pub fn candidates(kind: &str, field: &Field) -> Vec<Json> {
         (.., "batch" | "choices" | "weight" | "burst" | "least" | "most") => json!([1, 2, 4]),
         (.., "keys" | "size" | "capacity" | "virtual_nodes") => json!([2, 20, 500]),
         (.., "max_ejection_percent" | "panic_threshold") => json!([0, 50, 100]),
-        (.., "replication_lag") => json!(["0s", "50ms", "1s"]),
+        (.., "replication_lag" | "read_primary_for") => json!(["0s", "50ms", "1s"]),
         (.., "max_connections") => json!([1, 5, 100]),
         (.., "session_timeout") => json!(["1s", "10s"]),
         (.., "target_utilization" | "target_queue_depth") => json!([1, 10, 90]),

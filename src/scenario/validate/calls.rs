@@ -1,10 +1,12 @@
 //! Validates the links that have a `call` table.
 
-use crate::common::calls::{CallConfig, call_settings_kind};
+use crate::common::calls::{CallConfig, ROUTE_SETTINGS, call_settings_kind};
+use crate::common::request_type::TypeFilter;
+use crate::model::CallRole;
 use crate::scenario::schema::Reader;
 use crate::scenario::templates::to_released;
 use crate::scenario::{Document, LinkRule, ProblemKind, problem::excerpt};
-use crate::sim::Config;
+use crate::sim::{Config, FieldKind, FieldType};
 
 impl Document {
     pub(super) fn check_call(&self, link: &LinkRule, reader: &mut Reader) {
@@ -16,7 +18,11 @@ impl Document {
                 &tr!("\"{}\" cannot call \"{}\": {reason}", excerpt(from), excerpt(to)),
             );
         }
-        if !settings.is_empty() && self.kind_of(from).is_some_and(|kind| !kind.call_role.has_call_settings()) {
+        let role = self.kind_of(from).map(|kind| kind.call_role);
+        let is_allowed = |name: &String| {
+            role.is_none_or(|role| role.has_call_settings() || role.has_routes() && ROUTE_SETTINGS.contains(&&**name))
+        };
+        if !settings.keys().all(is_allowed) {
             let error = tr!("\"{}\" uses the same settings for all its calls; put them in its config", excerpt(from));
             return reader.report_in(ProblemKind::Conflict, "call", &error);
         }
@@ -27,6 +33,20 @@ impl Document {
                 let is_known = CallConfig::FIELDS.iter().any(|field| field.name == name);
                 let kind = if is_known { ProblemKind::InvalidSetting } else { ProblemKind::UnknownSetting };
                 reader.report_in(kind, &format!("call.{}", excerpt(name)), &message);
+            }
+        }
+        let filter = settings.get("types").and_then(|value| TypeFilter::from_value(value, FieldKind::Script).ok());
+        for named in filter.unwrap_or_default().0.into_iter().filter(|named| !named.is_built_in()) {
+            let sent = self.request_types();
+            if role == Some(CallRole::Worker) {
+                return reader.report_in(ProblemKind::Conflict, "call.types", &tr!("a job has no request type"));
+            } else if !sent.contains(&named) {
+                reader.report_unknown_in(
+                    "call.types",
+                    "request type",
+                    named.name,
+                    &mut sent.iter().map(|sent| sent.name),
+                );
             }
         }
     }

@@ -31,7 +31,7 @@ crate::config! {
 }
 
 pub(super) const FIXED_SETTINGS: &[FixedSetting] =
-    &[FixedSetting { name: "partitions", reason: "it determines the partition of each key" }];
+    &[FixedSetting::permanent("partitions", "it determines the partition of each key")];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {

@@ -8,9 +8,10 @@
 use std::hash::{Hash, Hasher};
 
 use crate::common::calls::has_call;
+use crate::common::panels::{JOBS_FAILED, JOBS_FINISHED};
 use crate::common::request::RequestMeta;
 use crate::common::rpc;
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric, TimerKind};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric, Node, TimerKind, World};
 use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, Work};
 use crate::systems::log::subscriptions::{self, Subscriptions};
 use crate::systems::log::{APPLY_RETRY_TIMER, JOIN_RETRY_TIMER};
@@ -70,6 +71,17 @@ pub struct Consumer {
     /// The queues that have been polled since the last job or pause, if there are several.
     polled: SkipIfDefault<Vec<NodeId>>,
     subscriptions: Subscriptions,
+}
+
+/// Returns the number of jobs that are on their way to a worker, or that one has started and may still finish.
+pub(crate) fn jobs_in_progress(world: &World) -> usize {
+    let is_job = |message: &Message| matches!(message, Message::Queue(QueueMessage::Deliver { .. }));
+    let held_by = |node: &Node| {
+        let is_waiting = node.component::<Consumer>().and_then(|(worker, ..)| worker).is_some_and(Consumer::is_waiting);
+        node.inbox().chain(node.serving()).filter(|job| is_job(job.message)).count() + usize::from(is_waiting)
+    };
+    world.flights().filter(|flight| is_job(&flight.message)).count()
+        + world.nodes().map(|(_, node)| held_by(node)).sum::<usize>()
 }
 
 impl Consumer {
@@ -153,6 +165,7 @@ impl Consumer {
     fn fail(&mut self, cx: &mut Context<Self>, item: ItemId) {
         self.failed += 1;
         cx.measure("failed", 1);
+        cx.tally(JOBS_FAILED);
         cx.note(tr!("fails to process {}", label(item)));
         cx.set(Timer::Poll, cx.config().poll);
     }
@@ -170,6 +183,7 @@ impl Consumer {
 
     fn finish(&mut self, cx: &mut Context<Self>, item: ItemId, queue: NodeId) {
         self.processed += 1;
+        cx.tally(JOBS_FINISHED);
         self.applying = None;
         if queue == cx.id() {
             self.subscriptions.commit(cx, item);
@@ -270,6 +284,8 @@ impl ComponentKind for Consumer {
     const TALKS_TO: &'static [&'static str] = &["queue", "ledger", "topic"];
     const METRICS: &'static [Metric] = &[
         Metric::count("failed"),
+        Metric::count(JOBS_FINISHED),
+        Metric::count(JOBS_FAILED),
         Metric::count("late answers"),
         Metric::count("retries"),
         Metric::count("hedges"),

@@ -16,18 +16,12 @@ pub struct Demand {
 }
 
 impl Demand {
-    /// Returns the replicas that would meet the target. One without a measurement dampens the change: it counts as idle
-    /// when scaling out, and as being on target when scaling in.
+    /// Returns the replicas that would meet the target. As in Kubernetes' `replica_calculator.go`, one that is not ready
+    /// counts as idle when scaling out, and is left out when scaling in.
     pub fn recommendation(self, tolerance: f64) -> u32 {
-        let replicas = f64::from(self.replicas);
-        let padded_load = self.load + f64::from(self.replicas - self.measured);
-        if self.load > replicas * (1.0 + tolerance) {
-            libm::ceil(self.load) as u32
-        } else if padded_load < replicas * (1.0 - tolerance) {
-            libm::ceil(padded_load) as u32
-        } else {
-            self.replicas
-        }
+        let is_overloaded = self.load > f64::from(self.replicas) * (1.0 + tolerance);
+        let is_underloaded = self.load < f64::from(self.measured) * (1.0 - tolerance);
+        if is_overloaded || is_underloaded { libm::ceil(self.load) as u32 } else { self.replicas }
     }
 }
 
@@ -62,8 +56,8 @@ mod tests {
     }
 
     #[test]
-    fn replicas_without_a_measurement_dampen_the_change() {
-        assert_eq!([1.5, 3.0, 0.5].map(|ratio| recommend(ratio, 4, 8)), [8, 12, 6]);
+    fn replicas_that_are_not_ready_dampen_only_scaling_out() {
+        assert_eq!([1.5, 3.0, 0.95, 0.5].map(|ratio| recommend(ratio, 4, 8)), [8, 12, 8, 2]);
         assert_eq!(recommend(0.0, 0, 8), 8);
     }
 

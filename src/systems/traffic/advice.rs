@@ -173,6 +173,7 @@ fn why_database_ignores(site: Site, setting: &str) -> Option<&'static str> {
         "replication_lag" | "majority" if site.is_none_of("replication", &["asynchronous", "synchronous"]) => {
             Some("replication is untracked")
         }
+        "strict" if site.is_none_of("replication", &["synchronous"]) => Some("replication is not synchronous"),
         "max_connections" if !callers(site).any(has_pool) => Some("no arrow to it has a connection pool (pool_size)"),
         _ => None,
     }
@@ -181,6 +182,7 @@ fn why_database_ignores(site: Site, setting: &str) -> Option<&'static str> {
 fn why_cache_ignores(site: Site, setting: &str) -> Option<&'static str> {
     let is_cache_aside = backends(site).next().is_none();
     match setting {
+        "protection" if is_cache_aside && site.is_none_of("protection", &["early"]) => None,
         "protection" | "grace" | "beta" if is_cache_aside => Some("a cache without a backend loads nothing itself"),
         // The palette gives every cache a timeout, in case it gets a backend.
         "timeout" => None,
@@ -195,7 +197,9 @@ fn why_cache_ignores(site: Site, setting: &str) -> Option<&'static str> {
 pub(crate) fn why_call_ignores(call: Site, callee: Site, setting: &str) -> Option<&'static str> {
     let is_cache_aside = callee.template().kind == Cache::KIND && callee.template().calls.is_empty();
     match setting {
-        "requests" | "optional" if is_cache_aside => Some("every read tries the cache, and a failed lookup is a miss"),
+        "requests" | "optional" | "asynchronous" if is_cache_aside => {
+            Some("every read tries the cache, and a failed lookup is a miss")
+        }
         "pool_size" if callee.template().kind != Database::KIND => Some("only calls to a SQL database use a pool"),
         "hold" | "max_wait" if callee.template().kind == Database::KIND && call.is_off("window") => {
             call.is_off("pool_size").then_some("pool_size is 0")

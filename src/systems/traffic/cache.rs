@@ -30,6 +30,9 @@ crate::config! {
         beta: f64 = 1.0, in 0.0, 100.0;
         /// The load balancing policy for choosing a backend.
         choice: BalancingPolicy = BalancingPolicy::Random;
+        later:
+        /// The largest fraction of `ttl` by which an entry expires early, so that entries loaded together expire apart.
+        ttl_jitter: f64 = 0.0, in 0.0, 1.0;
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;
@@ -113,6 +116,14 @@ impl Cache {
         }
     }
 
+    /// Chooses when a key that has just been stored expires.
+    fn add_jitter(&mut self, cx: &mut Context<Self>, key: u64) {
+        let CacheConfig { ttl, ttl_jitter, .. } = *cx.config();
+        if let Some(entry) = self.cache.entries.get_mut(&key).filter(|_| ttl_jitter > 0.0) {
+            entry.jitter.0 = Micros::from_f64(ttl.0 as f64 * ttl_jitter * cx.rng().unit());
+        }
+    }
+
     fn start_load(&mut self, cx: &mut Context<Self>, load: u64, meta: RequestMeta) {
         super::discover(cx, &mut self.calls.chooser, super::backends(cx));
         let policy = call_policy(cx.config());
@@ -132,7 +143,9 @@ impl Cache {
         }
         let Some((load, result)) = self.calls.result_of(outcome) else { return };
         let cache_policy = cache_policy(cx.config());
+        let key = self.cache.loads.get(&load).map(|load| load.key).filter(|_| result.is_ok());
         let (waiting, age) = self.cache.finish_load(&cache_policy, load, cx.now(), result.is_ok());
+        key.into_iter().for_each(|key| self.add_jitter(cx, key));
         for (to, attempt) in waiting.into_iter().chain(self.writes.0.remove(&load)) {
             if result.is_ok() && load < WRITE_FLAG {
                 cx.measure("age", age.0);
@@ -162,7 +175,8 @@ impl Component for Cache {
             Message::Request(Request::Cancel { attempt }) => return cx.abandon(from, attempt),
             Message::Request(Request::Weight { weight }) => return self.calls.chooser.set_weight(from, weight),
             Message::Request(Request::Store { key }) => {
-                return self.cache.put(&cache_policy(cx.config()), key, cx.now());
+                self.cache.put(&cache_policy(cx.config()), key, cx.now());
+                return self.add_jitter(cx, key);
             }
             Message::Request(response) => response,
             other => return crate::common::log_unexpected_message(cx, from, &other),

@@ -12,7 +12,7 @@
 //! A hit is never older than the TTL, plus the grace period if stale entries are served. Age counts from the start of
 //! the load, because the backend may have changed at any time since then.
 
-use crate::sim::{Micros, NodeId, RngStream, SortedMap, Time};
+use crate::sim::{Micros, NodeId, RngStream, SkipIfDefault, SortedMap, Time};
 
 /// The maximum number of entries in a cache.
 pub const MAX_ENTRIES: u32 = 100_000;
@@ -30,6 +30,12 @@ crate::choice! {
         Early = "early",
         /// Serves an expired entry during the stale window while one load refreshes it. Misses are coalesced.
         Stale = "stale",
+    }
+}
+
+impl StampedeProtection {
+    pub(crate) fn coalesces(self) -> bool {
+        matches!(self, Self::SingleFlight | Self::Stale)
     }
 }
 
@@ -52,6 +58,8 @@ pub(super) struct Entry {
     load_time: Micros,
     /// The logical time of the last use, for LRU eviction.
     last_used: u64,
+    /// How long before the end of the TTL it expires.
+    pub(super) jitter: SkipIfDefault<Micros>,
 }
 
 /// The sender of a waiting request, and its attempt ID.
@@ -102,10 +110,11 @@ impl Cache {
         let in_flight = self.loads_by_key.get(&key).map_or(0, Vec::len) as u64;
         let Some(entry) = self.entries.get(&key).copied() else { return self.miss(policy, key, waiter, now) };
         let age = now.since(entry.load_started_at);
-        if age < policy.ttl {
+        let ttl = Micros(policy.ttl.0.saturating_sub(entry.jitter.0.0));
+        if age < ttl {
             self.touch(key);
             let early = policy.protection == StampedeProtection::Early
-                && age + early_expiry_margin(policy, entry.load_time, uniform) >= policy.ttl;
+                && age + early_expiry_margin(policy, entry.load_time, uniform) >= ttl;
             // At most one early load per key is in flight.
             return if early && in_flight == 0 {
                 Lookup::Hit(age, Some(self.start_load(key, now, Vec::new())))
@@ -113,7 +122,7 @@ impl Cache {
                 Lookup::Hit(age, None)
             };
         }
-        if policy.protection == StampedeProtection::Stale && age < policy.ttl + policy.grace {
+        if policy.protection == StampedeProtection::Stale && age < ttl + policy.grace {
             self.touch(key);
             let load = (in_flight == 0).then(|| self.start_load(key, now, Vec::new()));
             return Lookup::Hit(age, load);
@@ -123,8 +132,8 @@ impl Cache {
 
     /// Returns the age of a key's entry if it has not expired. For callers that load missing keys themselves.
     pub fn get(&mut self, policy: &CachePolicy, key: u64, now: Time) -> Option<Micros> {
-        let age =
-            self.entries.get(&key).map(|entry| now.since(entry.load_started_at)).filter(|age| *age < policy.ttl)?;
+        let entry = self.entries.get(&key)?;
+        let age = Some(now.since(entry.load_started_at)).filter(|age| *age + entry.jitter.0 < policy.ttl)?;
         self.touch(key);
         Some(age)
     }
@@ -136,7 +145,7 @@ impl Cache {
     }
 
     fn miss(&mut self, policy: &CachePolicy, key: u64, waiter: Waiter, now: Time) -> Lookup {
-        let coalesce = matches!(policy.protection, StampedeProtection::SingleFlight | StampedeProtection::Stale);
+        let coalesce = policy.protection.coalesces();
         let load = self.loads_by_key.get(&key).and_then(|loads| loads.first()).copied().filter(|_| coalesce);
         if let Some(load) = load.and_then(|load| self.loads.get_mut(&load)) {
             if load.waiters.len() >= MAX_WAITING {
@@ -178,7 +187,10 @@ impl Cache {
         if succeeded && self.entries.get(&key).is_none_or(|entry| entry.load_started_at <= started_at) {
             self.touch(key);
             let last_used = self.clock;
-            self.entries.insert(key, Entry { load_started_at: started_at, load_time, last_used });
+            self.entries.insert(
+                key,
+                Entry { load_started_at: started_at, load_time, last_used, jitter: SkipIfDefault::default() },
+            );
             self.evict(policy.size);
         }
         (waiters, load_time)

@@ -33,7 +33,8 @@ use replication::{Replica, Stored};
 /// The number of heartbeats within `failover_time`.
 const HEARTBEATS_PER_TIMEOUT: u64 = 5;
 
-pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::startup("replication")];
+pub(super) const FIXED_SETTINGS: &[FixedSetting] =
+    &[FixedSetting::permanent("replication", "all nodes of the database must use the same mode")];
 
 crate::choice! {
     /// The way in which writes reach the replicas.
@@ -66,6 +67,9 @@ crate::config! {
         majority: bool = false;
         /// The connections that each node accepts from all pools together (`pool_size` on arrows); 0 for no limit.
         max_connections: u32 = 100, in 0, 100000;
+        /// Whether synchronous writes keep waiting for replicas that are unreachable. Otherwise the primary acknowledges
+        /// them alone, and a failover can lose them.
+        strict: bool = true;
     }
 }
 
@@ -162,7 +166,7 @@ impl Database {
     }
 
     fn execute(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, meta: RequestMeta) {
-        if !meta.write.0 || self.is_primary() {
+        if !meta.needs_primary() || self.is_primary() {
             *(if meta.write.0 { &mut self.writes } else { &mut self.reads }) += 1;
             match &mut self.replica.0 {
                 Some(replica) if meta.write.0 => return replica.write(cx, from, attempt, meta.key),
@@ -277,7 +281,7 @@ impl Component for Database {
 
     fn work(&self, message: &Message) -> Work {
         match message {
-            Message::Request(Request::Request { about: meta, .. }) if !meta.write.0 || self.is_primary() => {
+            Message::Request(Request::Request { about: meta, .. }) if !meta.needs_primary() || self.is_primary() => {
                 Work::Service
             }
             _ => Work::None,

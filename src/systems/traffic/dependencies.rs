@@ -5,7 +5,8 @@
 //!
 //! A cache that has no backend is used cache-aside: a read queries it first, and a hit skips the calls that are only
 //! for misses. A miss or a write is stored once the request has succeeded. A failed lookup counts as a miss, so the
-//! loss of a cache moves its load to the database.
+//! loss of a cache moves its load to the database. If the cache's `protection` coalesces misses, each caller loads a key
+//! for one request at a time, and the others share the result.
 
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
@@ -17,7 +18,8 @@ use crate::common::request::{Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Message, Settings};
 use crate::sim::{
-    CompactSort, Component, Config, Context, MappedPort, NodeId, PortMapping, RngStream, SkipIfDefault, SortedMap, Time,
+    CompactSort, Component, Config, Context, MappedPort, Micros, NodeId, PortMapping, RngStream, SkipIfDefault,
+    SortedMap, Time,
 };
 use crate::systems::queue::Queue;
 
@@ -41,13 +43,17 @@ pub enum Timer {
     Call { dependency: u32, timer: rpc::Timer },
     /// Renews the connection pools.
     Keepalive,
+    /// The load that this task has waited for has ended.
+    Loaded { task_id: u64, result: RequestResult },
 }
 
 /// Omits the discriminant so that released digests stay the same.
 impl Hash for Timer {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        if let Timer::Call { dependency, timer } = self {
-            (dependency, timer).hash(state);
+        match self {
+            Timer::Call { dependency, timer } => (dependency, timer).hash(state),
+            Timer::Loaded { task_id, .. } => task_id.hash(state),
+            Timer::Keepalive => {}
         }
     }
 }
@@ -57,6 +63,7 @@ impl Timer {
         match self {
             Timer::Call { timer, .. } => timer.name(),
             Timer::Keepalive => "pool keepalive",
+            Timer::Loaded { .. } => "shared load",
         }
     }
 }
@@ -103,6 +110,8 @@ pub struct Dependencies {
     entries: Vec<Dependency>,
     tasks: SortedMap<u64, Task>,
     last_task_id: u64,
+    /// The tasks that have missed each key with each request type. The first loads it, and the others wait.
+    loads: SortedMap<(u64, u32), Vec<u64>>,
 }
 
 /// Omitted if there are no dependencies, so that released digests stay the same.
@@ -142,7 +151,7 @@ impl Dependencies {
         let mut entries: Vec<Dependency> = templates[cx.template() as usize].calls.iter().map(dependency).collect();
         entries.compact_sort_by_key(|dependency| dependency.kind != DependencyKind::CacheAside);
         // A queue deduplicates by task ID, so the IDs must not repeat after a restart.
-        Dependencies { entries, tasks: SortedMap::new(), last_task_id: cx.now().0 }
+        Dependencies { entries, tasks: SortedMap::new(), last_task_id: cx.now().0, loads: SortedMap::new() }
     }
 
     /// Applies new defaults. Calls in progress continue.
@@ -206,6 +215,11 @@ impl Dependencies {
         self.tasks.values().map(|task| task.started_at)
     }
 
+    /// Returns the callee's group for each call that a request waits for.
+    pub fn awaited_groups(&self) -> impl Iterator<Item = u32> {
+        self.tasks.values().flat_map(|task| &task.outstanding).map(|index| self.entries[*index].template)
+    }
+
     pub fn open_breakers(&self) -> usize {
         self.entries.iter().map(|dependency| dependency.calls.chooser.open()).sum()
     }
@@ -266,11 +280,20 @@ impl Dependencies {
     }
 
     pub fn on_timer<C: Caller>(&mut self, cx: &mut Context<C>, timer: Timer) -> FinishedTask {
-        let Timer::Call { dependency, timer } = timer else {
-            self.renew_pools(cx);
-            return None;
+        let (index, timer) = match timer {
+            Timer::Call { dependency, timer } => (dependency as usize, timer),
+            Timer::Keepalive => {
+                self.renew_pools(cx);
+                return None;
+            }
+            Timer::Loaded { task_id, result: Ok(()) } => {
+                let task = self.tasks.get_mut(&task_id)?;
+                task.cache_hit = true;
+                task.stale_caches.clear();
+                return self.advance(cx, task_id);
+            }
+            Timer::Loaded { task_id, result } => return self.finish(cx, task_id, result),
         };
-        let index = dependency as usize;
         let outcome = self.with_calls(cx, index, |calls, port, policy| calls.on_timer(port, policy, timer));
         self.resume(cx, index, outcome)
     }
@@ -283,9 +306,27 @@ impl Dependencies {
 
     fn resume<C: Caller>(&mut self, cx: &mut Context<C>, index: usize, outcome: CallOutcome) -> FinishedTask {
         match self.record_outcome(cx, index, outcome)? {
+            (task_id, Ok(())) if self.waits_for_load(cx, index, task_id) => None,
             (task_id, Ok(())) => self.advance(cx, task_id),
             (task_id, failure) => self.finish(cx, task_id, failure),
         }
+    }
+
+    /// Returns whether a task whose call to this dependency has ended is a miss that another task is already loading.
+    fn waits_for_load<C: Caller>(&mut self, cx: &Context<C>, index: usize, task_id: u64) -> bool {
+        let is_cache =
+            |index: usize| self.entries.get(index).is_some_and(|entry| entry.kind == DependencyKind::CacheAside);
+        let is_last_cache = is_cache(index) && !is_cache(index + 1);
+        let Some(task) = self.tasks.get(&task_id).filter(|task| is_last_cache && !task.cache_hit) else { return false };
+        // The setting belongs to the cache's client library, so it applies even while the cache is down.
+        let cache = cx.peers().iter().find(|peer| peer.template == self.entries[index].template);
+        let config = cache.and_then(|peer| Some(cx.inspect(peer.id)?.component::<Cache>()?.1));
+        if !config.is_some_and(|config| config.protection.coalesces()) {
+            return false;
+        }
+        let tasks = self.loads.or_default((task.meta.key, task.meta.type_id()));
+        tasks.push(task_id);
+        tasks.len() > 1
     }
 
     /// Records an outcome. If it ends a call, returns the task's ID, with an error if the task cannot continue.
@@ -304,7 +345,7 @@ impl Dependencies {
             CallOutcome::Expired(_) => cx.measure("call timeouts", 1),
         }
         let dependency = &self.entries[index];
-        let (task_id, result) = dependency.calls.result_of(outcome)?;
+        let (task_id, result) = dependency.calls.result_of(outcome).filter(|_| !dependency.is_asynchronous())?;
         self.tasks.get_mut(&task_id)?.outstanding.retain(|pending| *pending != index);
         let is_optional = dependency.config.optional || dependency.kind == DependencyKind::CacheAside;
         Some((task_id, if is_optional { Ok(()) } else { result }))
@@ -335,7 +376,7 @@ impl Dependencies {
             if !dependency.is_needed(task, cx.rng()) {
                 continue;
             }
-            task.outstanding.push(index);
+            task.outstanding.extend((!dependency.is_asynchronous()).then_some(index));
             // A request that writes to several queues creates a different job in each.
             let queues_before =
                 |end| self.entries[..end].iter().filter(|entry| entry.kind == DependencyKind::Queue).count() as u64;
@@ -355,6 +396,12 @@ impl Dependencies {
         let task = self.tasks.remove(&task_id)?;
         for index in &task.outstanding {
             self.with_calls(cx, *index, |calls, port, policy| calls.give_up(port, policy, task_id));
+        }
+        let load = (task.meta.key, task.meta.type_id());
+        if self.loads.get(&load).is_some_and(|tasks| tasks[0] == task_id) {
+            for task_id in self.loads.remove(&load).into_iter().flatten().skip(1) {
+                cx.set(C::wrap_timer(Timer::Loaded { task_id, result }), Micros::ZERO);
+            }
         }
         for cache in task.stale_caches.iter().filter(|_| result.is_ok()) {
             cx.send(*cache, Request::Store { key: task.meta.key }.into());
@@ -382,6 +429,10 @@ impl Dependencies {
 }
 
 impl Dependency {
+    fn is_asynchronous(&self) -> bool {
+        self.config.asynchronous && self.kind != DependencyKind::CacheAside
+    }
+
     fn is_needed(&self, task: &Task, rng: &mut RngStream) -> bool {
         let is_write = task.meta.write.0;
         let applies = match self.config.requests {
@@ -391,7 +442,7 @@ impl Dependency {
             RequestFilter::Reads => !is_write,
             RequestFilter::Writes => is_write,
         };
-        applies && (self.config.share >= 1.0 || rng.unit() < self.config.share)
+        applies && self.config.types.carries(&task.meta) && (self.config.share >= 1.0 || rng.unit() < self.config.share)
     }
 }
 

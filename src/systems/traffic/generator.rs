@@ -10,14 +10,17 @@
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
 use crate::common::failure::{ERRORS_BY_REASON, FailureReason};
 use crate::common::request::{self, Message as Request, RequestMeta};
-use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
+use crate::common::request_type::{Mix, RequestType};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Family, Glyph, LoadSource, Message, Metric};
 use crate::sim::{
     Appearance, Component, Context, FieldType, Micros, NodeId, OptionalDist, PortAdapter, RngStream, SkipIfDefault,
     SortedMap, Time, Unhashed, Work, short_branch_probability,
 };
 
+use super::client_history::ClientHistory;
 use super::rate_profile::{RateProfile, RateShape};
+use super::routes::Routes;
 
 /// The shortest pause of a user whose request failed at once, as it does behind an open circuit breaker. Without it, a
 /// user with no think time would send endless requests within one microsecond.
@@ -99,6 +102,11 @@ crate::config! {
         peak_duration: Micros = Micros::secs(10), in 0, 2678400;
         /// The fraction of requests, from 0 to 1, that are writes. Caches and read replicas cannot serve them.
         write_fraction: f64 = 0.0, in 0.0, 1.0;
+        /// The request types and their shares, such as "browse 80% read, checkout 20% write". Types without a share divide
+        /// the rest, and those marked neither read nor write follow `write_fraction`.
+        mix: Mix = Mix::default();
+        /// The time after a write during which reads of its key go to the database's primary (read your writes).
+        read_primary_for: Micros = Micros::ZERO, in 0, 3600;
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;
@@ -146,6 +154,7 @@ pub(super) struct PendingRequest {
     pub(super) sent_at: Time,
     /// The user that waits for this request, in a closed loop.
     user: Option<u32>,
+    meta: Unhashed<RequestMeta>,
 }
 
 #[derive(Clone, Debug, Default, Hash)]
@@ -160,6 +169,8 @@ pub struct LoadGenerator {
     users: Unhashed<u32>,
     /// The start time for which the generator waits.
     starts_at: Unhashed<Option<Micros>>,
+    routes: Routes,
+    pub(super) history: Unhashed<ClientHistory>,
 }
 
 fn port<'c, 'a>(
@@ -268,13 +279,16 @@ impl LoadGenerator {
             }
         };
         cx.measure("arrivals", 1);
-        self.in_flight.insert(request_id, PendingRequest { sent_at: cx.now(), user });
         let work = SkipIfDefault(config.work.sample(cx.load_rng()));
         let deadline = SkipIfDefault(config.patience.sample(cx.load_rng()).map(|timeout| cx.now() + timeout));
-        let write = SkipIfDefault(config.write_fraction > 0.0 && cx.load_rng().unit() < config.write_fraction);
-        let meta = RequestMeta { key, class: config.class, deadline, work, tied: SkipIfDefault(false), write };
-        let target = CallTarget { first_server: None, job_id: super::job_id(cx, &self.calls, request_id - 1) };
-        let outcome = self.calls.start_to(&mut port(cx), &call_policy(config), request_id, meta, target);
+        let (request_type, is_write) = config.mix.sample(config.write_fraction, cx.load_rng());
+        let class = RequestMeta::pack_class(config.class, request_type, self.history.0.was_just_written(key, cx.now()));
+        let meta =
+            RequestMeta { key, class, deadline, work, tied: SkipIfDefault(false), write: SkipIfDefault(is_write) };
+        self.in_flight.insert(request_id, PendingRequest { sent_at: cx.now(), user, meta: Unhashed(meta) });
+        let job_id = super::job_id(cx, &self.calls, request_id - 1);
+        let destination = self.routes.destination(cx, &meta, job_id);
+        let outcome = destination.call(&mut self.calls, &mut port(cx), call_policy(config), request_id, meta);
         self.handle_outcome(cx, outcome);
     }
 
@@ -299,6 +313,14 @@ impl LoadGenerator {
         if let Some(reason) = failure {
             cx.tally(ERRORS_BY_REASON);
             cx.tally(reason.metric().name);
+        }
+        let meta = request.meta.0;
+        if let Some(request_type) = RequestType::of(&meta) {
+            cx.measure(if failure.is_some() { request_type.failures.name } else { request_type.latency.name }, elapsed);
+            self.history.0.record_outcome(request_type, failure.is_some());
+        }
+        if meta.write.0 && cx.config().read_primary_for > Micros::ZERO {
+            self.history.0.record_write(meta.key, cx.now(), cx.now() + cx.config().read_primary_for);
         }
         if cx.config().apart {
             let names = if metric == "sojourn" { RESPONSE_TIME_BY_CLASS } else { FAILURES_BY_CLASS };
@@ -352,7 +374,7 @@ impl Component for LoadGenerator {
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let calls = RpcClient::for_incarnation(cx.restarts());
-        let mut generator = LoadGenerator { calls, ..LoadGenerator::default() };
+        let mut generator = LoadGenerator { calls, routes: Routes::new(cx), ..LoadGenerator::default() };
         generator.schedule_load(cx);
         super::request_weights(cx, cx.config().choice);
         generator

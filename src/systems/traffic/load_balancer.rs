@@ -10,7 +10,7 @@ use crate::common::balancing::{BalancingConfig, BalancingPolicy};
 use crate::common::failure::{FailureReason, RequestResult};
 use crate::common::request::{self, Message as Request, RequestMeta};
 use crate::common::ring::{HashRing, remainders_moved};
-use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
 use crate::common::token_bucket::TokenBucket;
 use crate::model::names::choice_name;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
@@ -19,6 +19,8 @@ use crate::sim::{
     Work,
 };
 use crate::systems::scaling::protocol::Message as Scaling;
+
+use super::routes::Routes;
 
 /// How long a backend's readiness announcement may be overdue before the balancer asks for it, in case it was lost.
 const READINESS_RETRY_INTERVAL: Micros = Micros::secs(5);
@@ -63,6 +65,7 @@ pub struct LoadBalancer {
     ask_again_at: Unhashed<SortedMap<NodeId, Time>>,
     /// Whether the balancer has asked all backends for their readiness.
     has_greeted: Unhashed<bool>,
+    routes: Routes,
 }
 
 fn port<'c, 'a>(
@@ -177,8 +180,9 @@ impl LoadBalancer {
         self.last_call_id += 1;
         self.in_flight.insert(self.last_call_id, (from, attempt));
         let policy = call_policy(cx.config());
-        let target = CallTarget { first_server: None, job_id: super::job_id(cx, &self.calls, self.last_call_id) };
-        let outcome = self.calls.start_to(&mut port(cx), &policy, self.last_call_id, meta, target);
+        let job_id = super::job_id(cx, &self.calls, self.last_call_id);
+        let destination = self.routes.destination(cx, &meta, job_id);
+        let outcome = destination.call(&mut self.calls, &mut port(cx), policy, self.last_call_id, meta);
         self.handle_outcome(cx, outcome);
     }
 
@@ -219,7 +223,7 @@ impl Component for LoadBalancer {
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let calls = RpcClient::for_incarnation(cx.restarts());
-        let mut balancer = LoadBalancer { calls, ..LoadBalancer::default() };
+        let mut balancer = LoadBalancer { calls, routes: Routes::new(cx), ..LoadBalancer::default() };
         balancer.refresh_backends(cx);
         balancer.greet_backends(cx);
         balancer

@@ -3,6 +3,7 @@
 pub(crate) mod advice;
 mod cache;
 pub mod caching;
+mod client_history;
 mod database;
 pub(crate) mod dependencies;
 mod generator;
@@ -10,6 +11,7 @@ mod load_balancer;
 mod names;
 mod presets;
 mod rate_profile;
+mod routes;
 mod server;
 mod state;
 mod wiring;

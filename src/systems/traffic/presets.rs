@@ -25,6 +25,7 @@ const CLIENTS: Preset = Preset {
         ("config.peak_start", "Spike or ramp start"),
         ("config.peak_duration", "Spike or ramp duration"),
         ("config.write_fraction", "Fraction of writes"),
+        ("config.mix", "Request types"),
         TIMEOUT,
     ],
     conditions: &[

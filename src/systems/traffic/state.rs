@@ -2,12 +2,14 @@
 
 mod caches;
 mod databases;
+mod diagnosis;
 mod load;
 mod requests;
 mod shards;
 mod subjects;
 mod tail;
 mod tasks;
+mod types;
 mod utilization;
 mod zones;
 
@@ -25,6 +27,7 @@ use super::server::Server;
 
 pub(super) const VIEW: StateView = StateView {
     bottleneck: utilization::bottleneck,
+    diagnose: diagnosis::diagnose,
     panels,
     badge,
     subjects: subjects::SUBJECTS,
@@ -40,6 +43,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     if scope.world.has_calls() {
         return vec![
             utilization::panel(scope),
+            types::panel(scope),
             databases::panel(scope),
             load::goodput_panel(scope, PanelPriority::Overview, true),
         ];
@@ -68,10 +72,11 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
     }
     if let Some((generator, ..)) = node.component::<LoadGenerator>() {
         let oldest = generator?.in_flight.values().next();
-        return Some(Badge {
-            waiting: oldest.map(|request| now.since(request.sent_at)),
-            ..open_breakers(&generator?.calls)
-        });
+        let badge = match generator?.history.0.failing_types() {
+            Some(caption) => Badge::default().caption(caption).colored(Hue::Bad, false),
+            None => open_breakers(&generator?.calls),
+        };
+        return Some(Badge { waiting: oldest.map(|request| now.since(request.sent_at)), ..badge });
     }
     if let Some((balancer, config, _)) = node.component::<LoadBalancer>() {
         let badge = open_breakers(&balancer?.calls);

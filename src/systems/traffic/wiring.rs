@@ -14,6 +14,7 @@ use crate::systems::scaling::protocol::Message as Scaling;
 
 use super::cache::Cache;
 use super::database::Database;
+use super::dependencies::Dependencies;
 #[cfg(test)]
 use super::generator::LoadGenerator;
 use super::load_balancer::LoadBalancer;
@@ -106,11 +107,15 @@ pub(crate) fn is_balancer(kind: &str) -> bool {
     matches!(kind, LoadBalancer::KIND | RATE_LIMITER)
 }
 
+/// Returns the calls of a service or a worker that is running.
+pub(super) fn dependencies_of(node: &Node) -> Option<&Dependencies> {
+    let server = node.component::<Server>().and_then(|(state, ..)| Some(&state?.dependencies));
+    server.or_else(|| Some(&node.component::<Consumer>()?.0?.dependencies))
+}
+
 /// Returns the time since which each blocked thread of a node has been waiting.
 pub(super) fn blocked_since(node: &Node) -> impl Iterator<Item = Time> {
-    let server = node.component::<Server>().and_then(|(state, ..)| Some(&state?.dependencies));
-    let dependencies = server.or_else(|| Some(&node.component::<Consumer>()?.0?.dependencies));
-    dependencies.into_iter().flat_map(|dependencies| dependencies.waiting_since()).take(node.blocked as usize)
+    dependencies_of(node).into_iter().flat_map(Dependencies::waiting_since).take(node.blocked as usize)
 }
 
 /// Returns whether a service or a worker has a request or a job that waits for another node.

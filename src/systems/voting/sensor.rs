@@ -56,7 +56,7 @@ crate::config! {
 }
 
 pub(super) const FIXED_SETTINGS: &[FixedSetting] =
-    &[FixedSetting { name: "period", reason: "the sensors number their rounds by it" }];
+    &[FixedSetting::permanent("period", "the sensors number their rounds by it")];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {

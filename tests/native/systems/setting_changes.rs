@@ -150,3 +150,21 @@ fn a_ledger_without_deduplication_counts_every_effect() {
     assert!(ledger.lines.iter().any(|(name, _)| *name == "took effect twice"));
     assert_eq!(*ledger.role, format!("{} effects", records.iter().filter(is_effect).count()));
 }
+
+#[test]
+fn a_startup_setting_applies_at_the_next_start() {
+    let kill = r#"{ kill = { node = "peers", disk = true } }"#;
+    let change = r#"{ set = { node = "peers", field = "start", value = "20s" } }"#;
+    let timers = [format!("{kill}, {change}"), format!("{change}, {kill}"), kill.to_owned()].map(|actions| {
+        let document = document(&format!(
+            r#"groups = [{{ name = "peers", kind = "peer", count = 5, config = {{ starts = true, round = "1s" }} }}]
+            links = [{{ between = ["peers", "peers"] }}]
+            events = [{{ at = "19s", then = [{actions}, {{ restart.node = "peers" }}] }}]"#
+        ));
+        assert_eq!(document.warnings(), []);
+        let (run, records) = simulate(document, 1, secs(30));
+        assert!(run.skipped().is_empty());
+        records.iter().filter(|record| record.at == secs(20) && matches!(record.what, RecordKind::Timer { .. })).count()
+    });
+    assert!(timers[0] == timers[1] && timers[0] > timers[2], "{timers:?}");
+}

@@ -171,7 +171,11 @@ impl Replica {
     /// Acknowledges the writes that enough nodes have. Returns whether there were any.
     fn acknowledge_writes(&mut self, cx: &mut Context<Database>) -> bool {
         let epoch = self.stored.epoch;
-        let required = if is_synchronous(cx) { majority(cx) } else { 1 };
+        let required = match is_synchronous(cx) {
+            true if cx.config().strict => majority(cx),
+            true => majority(cx).min(self.epoch_members(cx)),
+            false => 1,
+        };
         let copies = |number| 1 + self.peers.values().filter(|(peer, _)| peer.data.count(epoch) >= number).count();
         let ready = self.pending.iter().take_while(|write| copies(write.number) >= required).count();
         for write in self.pending.drain(..ready) {
@@ -191,7 +195,9 @@ impl Replica {
             Role::Primary => {
                 let replicated = self.peers.values().map(|(peer, _)| peer.data.count(self.stored.epoch)).min();
                 self.recent_writes.forget_up_to(replicated.unwrap_or(0));
-                if audit::count_lost_writes(cx, &mut self.stored) {
+                // Without `strict`, the writes that wait for a replica are acknowledged once it is unreachable.
+                let has_acknowledged = !cx.config().strict && self.acknowledge_writes(cx);
+                if audit::count_lost_writes(cx, &mut self.stored) || has_acknowledged {
                     self.save(cx);
                 }
             }

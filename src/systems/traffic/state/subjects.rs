@@ -40,9 +40,9 @@ fn cache_card(scope: &Scope, cache: &Instance<Cache>) -> Card {
     let Some(state) = cache.state.map(|state| &state.cache) else { return card };
     let (now, ttl) = (cache.node.clock.read(scope.now()), cache.config.ttl);
     let copy = |key: u64| {
-        let loaded_at = state.entries.get(&key).map(|entry| entry.load_started_at);
-        let left = loaded_at.map_or(Micros::ZERO, |at| (at + ttl).since(now));
-        let (text, hue) = match loaded_at {
+        let entry = state.entries.get(&key);
+        let left = entry.map_or(Micros::ZERO, |entry| (entry.load_started_at + ttl).since(now + entry.jitter.0));
+        let (text, hue) = match entry {
             None => (tr!("no copy"), Hue::Plain),
             Some(_) if left == Micros::ZERO => (tr!("expired"), Hue::Bad),
             // Tenths of a second can be read while they count down.

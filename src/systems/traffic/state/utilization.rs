@@ -13,15 +13,15 @@ use crate::systems::traffic::database::Database;
 const WINDOW: Micros = Micros::secs(3);
 
 /// The use of a group's cores (its threads or connections), as fractions of those that are up.
-struct GroupLoad {
-    template: u32,
+pub struct GroupLoad {
+    pub template: u32,
     working: f32,
     /// Waiting for a dependency.
     blocked: f32,
 }
 
 impl GroupLoad {
-    fn total(&self) -> f32 {
+    pub fn total(&self) -> f32 {
         (self.working + self.blocked).min(1.0)
     }
 }
@@ -71,7 +71,7 @@ impl BusyTimes {
     }
 }
 
-fn group_loads(scope: &Scope) -> Vec<GroupLoad> {
+pub fn group_loads(scope: &Scope) -> Vec<GroupLoad> {
     let times = BusyTimes::measure(scope);
     let load = |template: usize| {
         let members = scope.world.members(template).iter().filter_map(|id| Some((*id, scope.world.node(*id)?)));

@@ -1,0 +1,72 @@
+//! Requests of several types, and their routes.
+
+use super::*;
+
+const SHOP: &str =
+    "users --> lb --> api\n api -->|GET /products| catalog[(catalog)]\n api -->|POST /checkout| pay[Stripe]";
+
+fn error_rate(run: &Run, request_type: &str) -> f64 {
+    let [failures, successes] = ["failures", "latency"].map(|metric| count(run, &format!("{metric}: {request_type}")));
+    failures as f64 / (failures + successes) as f64
+}
+
+#[test]
+fn slow_payments_take_browsing_down_unless_a_bulkhead_limits_them() {
+    let run_with = |call: Json| {
+        let mut editor = draw(SHOP);
+        set(&mut editor, "users", json!({ "config.rate": 100 }));
+        set(&mut editor, "stripe", json!({ "service": { "constant": "4s" } }));
+        set(&mut editor, "api>stripe", json!({ "timeout": "5s" }));
+        set(&mut editor, "api>stripe", call);
+        let mut run = start(&editor);
+        advance(&mut run, 20);
+        run
+    };
+    let (open, limited) = (run_with(json!({})), run_with(json!({ "window": 4, "hold": 0 })));
+    assert!(error_rate(&open, "products") > 0.7, "{}", error_rate(&open, "products"));
+    assert_eq!([error_rate(&limited, "products"), error_rate(&limited, "checkout")], [0.0, 1.0]);
+    assert_eq!(
+        [captions(&open, "users"), captions(&limited, "users")],
+        [["checkout, products fail"], ["checkout fails"]]
+    );
+}
+
+#[test]
+fn requests_for_a_dead_service_fail_and_a_dead_replica_is_avoided() {
+    let mut editor = draw("users --> lb --> shop & web1 & web2");
+    set(&mut editor, "lb", json!({ "config.timeout": "200ms", "config.retries": 1 }));
+    let mut run = start(&editor);
+    act(&mut run, "kill", "shop");
+    act(&mut run, "kill", "web1");
+    advance(&mut run, 10);
+    assert_eq!([error_rate(&run, "shop"), error_rate(&run, "web")], [1.0, 0.0]);
+}
+
+#[test]
+fn a_share_limits_the_requests_that_a_dead_service_fails() {
+    let mut run = start(&draw("users --> lb\n lb -->|90%| shop\n lb -->|10%| beta"));
+    act(&mut run, "kill", "beta");
+    advance(&mut run, 30);
+    let share = errors(&run) as f64 / count(&run, "arrivals") as f64;
+    assert!((0.07..0.12).contains(&share), "{share}");
+}
+
+#[test]
+fn no_request_waits_for_an_asynchronous_call() {
+    let mut run = start(&draw("users --> api -.-> audit"));
+    act(&mut run, "kill", "audit");
+    advance(&mut run, 5);
+    assert!(errors(&run) == 0 && count(&run, "call timeouts") > 100);
+    assert!(run.metrics.total("sojourn").unwrap().max < 200_000);
+}
+
+#[test]
+fn services_in_one_pool_get_a_warning_and_an_unknown_type_an_error() {
+    let mut editor = draw("users --> lb --> shop & admin");
+    set(&mut editor, "lb>shop", json!({ "types": "shpo" }));
+    let problems = Document::from_json(&editor.tree().json()).unwrap_err();
+    assert!(problems[0].to_string().contains("did you mean \"shop\""), "{problems:?}");
+    editor.modify(|tree| (0..3).for_each(|link| path::set(tree, &format!("links[{link}].call"), parse("{}"))));
+    let warnings = Document::from_json(&editor.tree().json()).unwrap().warnings();
+    assert!(matches!(&warnings[..], [only] if only.to_string().contains("as one pool")), "{warnings:?}");
+}

@@ -1,0 +1,46 @@
+//! What clients remember of their finished requests.
+
+use crate::common::request_type::RequestType;
+use crate::sim::{SortedMap, Time};
+
+/// A type is failing if at least this many of its last 16 requests have failed.
+const MIN_RECENT_FAILURES: u32 = 4;
+/// Expired writes are forgotten whenever their number reaches a multiple of this.
+const WRITES_PER_CLEANUP: usize = 256;
+
+#[derive(Clone, Debug, Default, Hash)]
+pub struct ClientHistory {
+    /// The last outcomes of each type, one per bit. A failure is 1.
+    outcomes: SortedMap<&'static str, u16>,
+    /// The time until which each recently written key is read from the primary.
+    written: SortedMap<u64, Time>,
+}
+
+impl ClientHistory {
+    pub fn record_outcome(&mut self, request_type: &RequestType, has_failed: bool) {
+        let outcomes = self.outcomes.or_default(request_type.name);
+        *outcomes = *outcomes << 1 | u16::from(has_failed);
+    }
+
+    /// Returns a caption that names the failing types, if there are any.
+    pub fn failing_types(&self) -> Option<String> {
+        let failing = self.outcomes.iter().filter(|(_, outcomes)| outcomes.count_ones() >= MIN_RECENT_FAILURES);
+        match failing.map(|(name, _)| *name).collect::<Vec<_>>()[..] {
+            [] => None,
+            [name] => Some(tr!("{name} fails")),
+            [first, second] => Some(tr!("{first}, {second} fail")),
+            ref names => Some(tr!("{} of {} types fail", names.len(), self.outcomes.len())),
+        }
+    }
+
+    pub fn record_write(&mut self, key: u64, now: Time, read_primary_until: Time) {
+        self.written.insert(key, read_primary_until);
+        if self.written.len().is_multiple_of(WRITES_PER_CLEANUP) {
+            self.written.retain(|_, until| *until > now);
+        }
+    }
+
+    pub fn was_just_written(&self, key: u64, now: Time) -> bool {
+        self.written.get(&key).is_some_and(|until| *until > now)
+    }
+}
