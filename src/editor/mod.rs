@@ -39,6 +39,7 @@ pub use palette::{PALETTE, Preset};
 pub use references::RunNames;
 pub use regions::RegionEdit;
 pub use sections::{SECTIONS, Section, SectionItem};
+pub(crate) use start::DEFAULT_TITLE;
 pub use start::{Start, Template, templates};
 pub use text::LineError;
 

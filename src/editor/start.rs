@@ -9,6 +9,14 @@ use super::{Draft, Editor, Insertion, MAX_EARLIER_DRAFTS, Page, path};
 
 include!(concat!(env!("OUT_DIR"), "/templates.rs"));
 
+/// The title of an architecture whose author has not given it one.
+pub(crate) const DEFAULT_TITLE: &str = "My architecture";
+
+/// Returns the JSON of an architecture without components.
+pub(super) fn empty_design() -> String {
+    format!(r#"{{"name":"my-design","title":"{DEFAULT_TITLE}"}}"#)
+}
+
 /// A starter document from `static/templates`.
 pub struct Template {
     pub name: &'static str,
@@ -49,7 +57,7 @@ impl Editor {
             }
             Start::Design => {
                 let mut empty = Editor::new(self.last_valid.clone());
-                empty.replace_text(r#"{"name":"my-design","title":"My architecture"}"#);
+                empty.replace_text(&empty_design());
                 empty.insert(&Insertion { kind: "generator".to_owned(), ..Insertion::default() })?;
                 Some(empty.tree().clone())
             }

@@ -2,6 +2,7 @@
 //!
 //! A failure prints its seed and its document.
 
+mod comparisons;
 mod databases;
 mod design;
 mod faults;
@@ -28,6 +29,7 @@ macro_rules! property_tests {
 }
 
 property_tests! {
+    comparisons::a_change_that_only_fails_more_requests_is_never_better: 40, 2_000;
     databases::one_primary_remains_and_only_asynchronous_writes_are_lost: 60, 2_000;
     requests::every_design_recovers_from_every_fault: 60, 3_000;
     requests::without_faults_nothing_fails_and_each_job_takes_effect_once: 60, 3_000;

@@ -193,6 +193,8 @@ pub enum CompareAction {
     Lesson,
     /// Repeats both runs up to the cursor with several seeds.
     Repeat,
+    /// Pins the design that first had the faults, even if later edits made the outage worse.
+    PinFirst,
 }
 
 /// The severity of a notice.

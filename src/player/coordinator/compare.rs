@@ -21,6 +21,7 @@ impl Player {
         match action {
             CompareAction::Pin => self.pin_current_or_unedited(),
             CompareAction::PinPrevious => self.pin_previous_version(),
+            CompareAction::PinFirst => self.pin_first_version(),
             CompareAction::Unpin => self.pin(None),
             CompareAction::Lesson => self.compare_lesson_step(),
             CompareAction::Repeat => self.repeat_comparison(),

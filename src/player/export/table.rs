@@ -27,7 +27,8 @@ impl Table {
     pub fn of_outcome(outcome: &Outcome) -> Table {
         let row = |ComparisonRow { name, values: [a, b], change, is_better }: &ComparisonRow| {
             let judgment = is_better.map(|is_better| if is_better { tr!("better") } else { tr!("worse") });
-            let change = format!("{change} {}", judgment.unwrap_or_default());
+            let parts = [translated(change)].into_iter().filter(|change| !change.is_empty()).chain(judgment);
+            let change = parts.collect::<Vec<_>>().join(", ");
             TableRow { cells: [name, a, b, &change].map(|cell| translated(cell.trim())).into(), is_better: *is_better }
         };
         let [a, b] = SIDE_LETTERS.map(str::to_owned);

@@ -1,14 +1,22 @@
 //! The metrics and verdicts of two runs, over everything up to their cursors.
 
-use crate::common::panels::{BACKLOG_METRICS, COMPLETED_METRICS, FAILED_METRICS, HARM_METRICS, JOB_DELAY_METRICS};
+use crate::common::panels::{
+    BACKLOG_METRICS, COMPLETED_METRICS, FAILED_METRICS, HARM_METRICS, JOB_DELAY_METRICS, JOBS_FAILED, JOBS_FINISHED,
+};
 use crate::model::{Unit, Verdict};
 use crate::scenario::{ChartLineSpec, ChartSpec, Run};
 use crate::sim::Micros;
+use crate::systems::queue::jobs_in_progress;
 use crate::trace::Stat;
 
 use super::error_chart::split_by_reason;
 use super::metrics::{divisor, line_name, unit};
-use super::recovery::time_to_recover;
+use super::recovery::Health;
+
+pub(super) const ERROR_RATE: &str = "Error rate";
+pub const TIME_TO_RECOVER: &str = "Time to recover";
+const FAILED_JOBS: &str = "Jobs failed";
+const INTERRUPTED_JOBS: &str = "Jobs interrupted";
 
 /// One metric of both runs. A value is `None` if its run has no samples.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,6 +35,17 @@ impl MetricComparison {
     /// Returns whether this is the time to recover, and a run has not recovered.
     pub(crate) fn is_unrecovered(&self) -> bool {
         self.values.contains(&Some(f64::INFINITY))
+    }
+
+    /// Returns whether this is the error rate of all requests, or of one type.
+    pub(super) fn is_error_rate(&self) -> bool {
+        self.unit == " %" && self.lower_is_better.is_some()
+    }
+
+    /// Returns whether it counts wrong results, as opposed to speed or cost.
+    pub(super) fn is_about_correctness(&self) -> bool {
+        let mut names = HARM_METRICS.iter().map(|(_, title)| *title).chain([FAILED_JOBS, INTERRUPTED_JOBS]);
+        self.is_error_rate() || names.any(|name| name == self.name)
     }
 
     /// Returns the change from A to B in percent, or `None` if A is zero, or a value is missing or infinite.
@@ -60,7 +79,13 @@ fn is_duration(run: &Run, name: &str) -> bool {
 /// Returns the metric that holds the latency of the clients' successful requests, if either run has clients.
 pub fn latency_metric(runs: [&Run; 2]) -> Option<&'static str> {
     let is_latency = |name: &&str| runs.iter().any(|run| is_duration(run, name) && sample_count(run, name) > 0.0);
-    COMPLETED_METRICS.into_iter().find(is_latency)
+    // If every request has failed, only the clients' declaration names the metric.
+    let has_failures = |run: &Run| failure_metrics(run).iter().any(|name| sample_count(run, name) > 0.0);
+    let is_declared = |name: &&str| {
+        runs.iter()
+            .any(|run| has_failures(run) && is_duration(run, name) && run.document().metric_names().contains(name))
+    };
+    COMPLETED_METRICS.into_iter().find(is_latency).or_else(|| COMPLETED_METRICS.into_iter().find(is_declared))
 }
 
 /// Returns the metrics that hold the latency of failed requests. Servers use some of the same names for counters.
@@ -89,12 +114,21 @@ pub fn compare_metrics(a: &Run, b: &Run) -> Vec<MetricComparison> {
         let failed = |run: &Run| failure_metrics(run).iter().map(|name| sample_count(run, name)).sum::<f64>();
         let reported = b.document().metric_names();
         if failure_metrics(b).iter().any(|name| reported.iter().any(|known| known == name)) {
-            rows.push(row("Error rate", " %", Some(true), &|run| {
+            rows.push(row(ERROR_RATE, " %", Some(true), &|run| {
                 ratio(100.0 * failed(run), failed(run) + sample_count(run, latency))
             }));
         }
+        for request_type in b.document().request_types() {
+            let (name, successes, failures) =
+                (request_type.name, request_type.latency.name, request_type.failures.name);
+            rows.push(row(&tr!("Error rate of {name}"), " %", Some(true), &|run| {
+                ratio(100.0 * sample_count(run, failures), sample_count(run, failures) + sample_count(run, successes))
+            }));
+            rows.push(row(&tr!("Latency p99 of {name}"), " ms", Some(true), &|run| millis(run, successes, Stat::P99)));
+        }
+        // Failing faster is no improvement by itself.
         if failed(a) + failed(b) > 0.0 {
-            rows.push(row("Mean latency of failures", " ms", Some(true), &|run| {
+            rows.push(row("Mean latency of failures", " ms", None, &|run| {
                 let totals = failure_metrics(run).into_iter().filter_map(|name| run.metrics.total(name));
                 ratio(totals.map(|total| total.sum as f64 / 1e3).sum(), failed(run))
             }));
@@ -107,14 +141,25 @@ pub fn compare_metrics(a: &Run, b: &Run) -> Vec<MetricComparison> {
     rows.extend(backlog.map(|name| row("Peak backlog", "", Some(true), &|run| run_stat(run, name, Stat::Max))));
     let job_delay = first_reported(JOB_DELAY_METRICS, [a, b]);
     rows.extend(job_delay.map(|name| row("Job delay p99", " ms", Some(true), &|run| millis(run, name, Stat::P99))));
+    if let Some(started) = job_delay.filter(|_| b.document().metric_names().contains(&JOBS_FINISHED)) {
+        rows.push(row("Jobs finished", "", Some(false), &|run| Some(sample_count(run, JOBS_FINISHED))));
+        let failed = row(FAILED_JOBS, "", Some(true), &|run| Some(sample_count(run, JOBS_FAILED)));
+        let interrupted = row(INTERRUPTED_JOBS, "", Some(true), &|run| {
+            let ended = sample_count(run, JOBS_FINISHED) + sample_count(run, JOBS_FAILED);
+            Some((sample_count(run, started) - ended - jobs_in_progress(&run.world) as f64).max(0.0))
+        });
+        rows.extend([failed, interrupted].into_iter().filter(|row| row.values != [Some(0.0); 2]));
+    }
     for (name, title) in HARM_METRICS {
         let harm = first_reported([name], [a, b]);
         rows.extend(harm.map(|name| row(title, "", Some(true), &|run| Some(sample_count(run, name)))));
     }
     if latency.or(backlog).is_some() {
-        let recovery = row("Time to recover", " s", Some(true), &|run| {
-            Some(time_to_recover(&run.metrics, latency, &failure_metrics(run), backlog))
-        });
+        let health = [a, b].map(|run| Health::new(&run.metrics, latency, &failure_metrics(run), backlog));
+        // A design that always fails some requests is not healthy if the other shows that it need not.
+        let normal_error_rate = health[0].normal_error_rate().min(health[1].normal_error_rate());
+        let values = health.map(|health| Some(health.time_to_recover(normal_error_rate)));
+        let recovery = MetricComparison { values, ..row(TIME_TO_RECOVER, " s", Some(true), &|_| None) };
         rows.extend((recovery.values != [Some(0.0); 2]).then_some(recovery));
     }
     rows.push(row("Messages", "/s", None, &|run| run_stat(run, "messages sent", Stat::Rate)));

@@ -1,10 +1,15 @@
-//! The table of a comparison: its verdicts and metrics, formatted and ranked by change.
+//! The table of a comparison: its verdicts and metrics, formatted and ranked.
+//!
+//! Correctness ranks above speed. Requests that fail add no latency, backlog or lost writes, so a run in which more of them
+//! fail is not marked as better in any of those.
 
 use crate::model::Verdict;
 use crate::scenario::Run;
-use crate::sim::fixed;
+use crate::sim::{CompactSort, fixed};
 
-use super::comparison::{MetricComparison, compare_metrics, compare_verdicts, property_title};
+use super::comparison::{
+    ERROR_RATE, MetricComparison, TIME_TO_RECOVER, compare_metrics, compare_verdicts, property_title,
+};
 use super::metrics::format_value;
 use super::seeds::{SeedResult, min_agreeing};
 
@@ -14,6 +19,10 @@ const MIN_NOTABLE_CHANGE: f64 = 5.0;
 const RANK_FACTORS: [f64; 4] = [10.0, 2.0, 1.25, 1.0 + MIN_NOTABLE_CHANGE / 100.0];
 /// Two counts differ by chance if they are within this many standard deviations of a Poisson difference.
 const CHANCE_DEVIATIONS: f64 = 2.0;
+/// More requests fail if an error rate rises by this many percentage points.
+const MIN_ERROR_RISE: f64 = 0.1;
+/// Times to recover are measured in intervals, so a difference of this many seconds says nothing.
+const RECOVERY_RESOLUTION: f64 = 2.0;
 
 /// A row of the table.
 #[derive(Clone, Debug, PartialEq)]
@@ -32,13 +41,13 @@ pub fn comparison_rows(runs: [&Run; 2], seeds: Option<&[SeedResult]>) -> Vec<Com
         Some(seeds) => SeedResult::summarize(seeds),
         None => compare_metrics(runs[0], runs[1]).into_iter().map(|metric| (metric, true)).collect(),
     };
-    let mut ranks: [Vec<ComparisonRow>; 2 * (RANK_FACTORS.len() + 1)] = Default::default();
-    let mut add = |rank: usize, row: ComparisonRow| {
-        let is_neutral = row.is_better.is_none();
-        ranks[usize::from(is_neutral) * (RANK_FACTORS.len() + 1) + rank].push(row);
-    };
+    let error_rate = metrics.iter().map(|(metric, _)| metric).find(|metric| metric.name == ERROR_RATE);
+    let error_rise = error_rate.and_then(|metric| Some(metric.values[1]? - metric.values[0]?)).unwrap_or(0.0);
+    let fails_more = error_rise >= MIN_ERROR_RISE;
+    let mut ranked = Vec::new();
     for (name, verdicts) in compare_verdicts(runs[0], runs[1]) {
-        add(0, verdict_row(runs, &name, verdicts, seeds));
+        let row = verdict_row(runs, &name, verdicts, seeds);
+        ranked.push((false, 0, if fails_more { without_praise(row) } else { row }));
     }
     let has_values = |(metric, _): &&(MetricComparison, bool)| {
         metric.lower_is_better.is_some() || metric.values.iter().flatten().any(|value| *value != 0.0)
@@ -46,9 +55,28 @@ pub fn comparison_rows(runs: [&Run; 2], seeds: Option<&[SeedResult]>) -> Vec<Com
     for (metric, is_significant) in metrics.iter().filter(has_values) {
         let [a, b] = metric.values.map(|value| value.unwrap_or(0.0));
         let rank = RANK_FACTORS.iter().position(|factor| *is_significant && a != b && a.max(b) >= factor * a.min(b));
-        add(rank.unwrap_or(RANK_FACTORS.len()), metric_row(metric, *is_significant));
+        let mut row = metric_row(metric, *is_significant);
+        // One type can gain from the failures of another, as behind a bulkhead.
+        let is_clear_gain = metric.is_error_rate() && a >= 2.0 * b + MIN_NOTABLE_CHANGE;
+        if fails_more && !is_clear_gain {
+            row = without_praise(row);
+        }
+        if metric.name == TIME_TO_RECOVER && b.is_finite() {
+            let is_contradicted = row.is_better == Some(false) && error_rise <= -MIN_NOTABLE_CHANGE;
+            row.is_better = row.is_better.filter(|_| (a - b).abs() > RECOVERY_RESOLUTION && !is_contradicted);
+        }
+        ranked.push((!metric.is_about_correctness(), rank.unwrap_or(RANK_FACTORS.len()), row));
     }
-    ranks.concat()
+    ranked.compact_sort_by_key(|(is_speed, rank, row)| (row.is_better.is_none(), *is_speed, *rank));
+    ranked.into_iter().map(|(.., row)| row).collect()
+}
+
+/// Withdraws the mark of a row that may be better only because more requests fail.
+fn without_praise(row: ComparisonRow) -> ComparisonRow {
+    match row.is_better {
+        Some(true) => ComparisonRow { change: tr!("more fail"), is_better: None, ..row },
+        _ => row,
+    }
 }
 
 fn verdict_row(

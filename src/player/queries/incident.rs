@@ -1,6 +1,7 @@
 //! What happens to a run from outside, and how long a comparison must last to cover it.
 
-use crate::scenario::SimAction;
+use crate::model::find_kind;
+use crate::scenario::{Document, Group, SimAction};
 use crate::sim::{CompactSort, Micros, Time};
 use crate::timeline::{MarkKind, Timeline};
 
@@ -19,11 +20,28 @@ pub fn scheduled_actions(timeline: &Timeline) -> Vec<(Time, &SimAction)> {
     actions
 }
 
+/// Returns when the clients' spikes and ramps begin and end, each with a description.
+pub fn traffic_changes(document: &Document) -> Vec<(Time, String)> {
+    let changes = |group: &Group| {
+        let setting = |name| Some(find_kind(&group.kind)?.setting(name, &group.config)?.1.to_string());
+        let start = Time::ZERO + Micros::parse(&setting("peak_start")?).ok()?;
+        let end = start + Micros::parse(&setting("peak_duration")?).ok()?;
+        let (name, peak) = (document.display_name(&group.name), setting("peak_rate")?);
+        match &*setting("shape")? {
+            "spike" => Some(vec![(start, tr!("{name}: a spike to {peak}/s")), (end, tr!("{name}: the spike ends"))]),
+            "ramp" => Some(vec![(start, tr!("{name}: a ramp to {peak}/s"))]),
+            _ => None,
+        }
+    };
+    document.groups.iter().filter_map(changes).flatten().collect()
+}
+
 /// Returns the distinct times of both runs' scheduled actions, and of the other faults so far, ascending.
 pub fn fault_times(sides: [&Timeline; 2]) -> Vec<Time> {
     let mut times = Vec::new();
     for side in sides {
         times.extend(scheduled_actions(side).iter().map(|(at, _)| *at));
+        times.extend(traffic_changes(side.document()).iter().map(|(at, _)| *at));
         times.extend(side.marks().marks().iter().filter(|mark| mark.kind == MarkKind::Fault).map(|mark| mark.at));
     }
     times.compact_sort();

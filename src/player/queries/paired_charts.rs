@@ -32,7 +32,7 @@ impl PairedChart {
         self.lines[side].iter().filter_map(|(_, value)| *value)
     }
 
-    fn format(&self, value: Option<f64>) -> String {
+    pub fn format(&self, value: Option<f64>) -> String {
         value.map_or_else(|| "–".to_owned(), |value| format_value(value, self.unit))
     }
 

@@ -58,38 +58,65 @@ fn mean(summary: &Summary) -> Option<f64> {
     (summary.count > 0).then(|| summary.sum as f64 / summary.count as f64)
 }
 
-/// Returns the seconds from the start of the first degraded interval to the end of the last. The result is 0 without an
-/// incident, and infinite if the last interval is still degraded.
-pub fn time_to_recover(metrics: &Metrics, latency: Option<&str>, failures: &[&str], backlog: Option<&str>) -> f64 {
-    let (intervals, seconds) = intervals(metrics, latency, failures, backlog);
-    let normal = |value: &dyn Fn(&Interval) -> Option<f64>| {
+/// A run's latency, errors and backlog over time.
+pub struct Health {
+    intervals: Vec<Interval>,
+    /// The length of an interval.
+    seconds: f64,
+}
+
+impl Health {
+    pub fn new(metrics: &Metrics, latency: Option<&str>, failures: &[&str], backlog: Option<&str>) -> Health {
+        let (intervals, seconds) = intervals(metrics, latency, failures, backlog);
+        Health { intervals, seconds }
+    }
+
+    fn normal(&self, value: &dyn Fn(&Interval) -> Option<f64>) -> f64 {
         // The bits of numbers that are not negative sort like the numbers.
-        let mut values: Vec<u64> = intervals.iter().filter_map(value).map(f64::to_bits).collect();
+        let mut values: Vec<u64> = self.intervals.iter().filter_map(value).map(f64::to_bits).collect();
         let first = values.iter().take(FIRST_INTERVALS).max().copied();
         values.compact_sort();
         values.get(values.len() / 10).copied().min(first).map_or(0.0, f64::from_bits)
-    };
-    let max_latency = DEGRADED_FACTOR * normal(&|interval| mean(&interval.successes));
-    let max_backlog = DEGRADED_FACTOR * normal(&|interval| mean(&interval.backlog)) + BURST_JOBS;
-    let normal_error_rate = normal(&Interval::error_rate).min(MAX_NORMAL_ERROR_RATE);
-    let is_slow =
-        |index: usize| intervals.get(index).and_then(|interval| mean(&interval.successes)) > Some(max_latency);
-    let is_degraded = |index: &usize| {
-        let interval = &intervals[*index];
-        // One slow interval can come from a single request in the tail.
-        let stays_slow = is_slow(*index) && (is_slow(index + 1) || is_slow(index.wrapping_sub(1)));
-        // In the first interval, requests have started but had no time to end.
-        let is_stalled = *index > 0 && interval.is_stalled();
-        stays_slow
-            || is_stalled
-            || interval.has_errors(normal_error_rate)
-            || mean(&interval.backlog) > Some(max_backlog)
-    };
-    let degraded = || (0..intervals.len()).filter(is_degraded);
-    match degraded().next().zip(degraded().next_back()) {
-        None => 0.0,
-        Some((_, last)) if last + 1 == intervals.len() => f64::INFINITY,
-        Some((first, last)) => (last + 1 - first) as f64 * seconds,
+    }
+
+    pub fn normal_error_rate(&self) -> f64 {
+        self.normal(&Interval::error_rate).min(MAX_NORMAL_ERROR_RATE)
+    }
+
+    /// Returns the seconds from the start of the first degraded interval to the end of the last. The result is 0 without an
+    /// incident, and infinite if the run does not return to health.
+    pub fn time_to_recover(&self, normal_error_rate: f64) -> f64 {
+        let Health { intervals, seconds } = self;
+        let max_latency = DEGRADED_FACTOR * self.normal(&|interval| mean(&interval.successes));
+        let max_backlog = DEGRADED_FACTOR * self.normal(&|interval| mean(&interval.backlog)) + BURST_JOBS;
+        let is_slow =
+            |index: usize| intervals.get(index).and_then(|interval| mean(&interval.successes)) > Some(max_latency);
+        let is_degraded = |index: &usize| {
+            let interval = &intervals[*index];
+            // One slow interval can come from a single request in the tail.
+            let stays_slow = is_slow(*index) && (is_slow(index + 1) || is_slow(index.wrapping_sub(1)));
+            // In the first interval, requests have started but had no time to end.
+            let is_stalled = *index > 0 && interval.is_stalled();
+            stays_slow
+                || is_stalled
+                || interval.has_errors(normal_error_rate)
+                || mean(&interval.backlog) > Some(max_backlog)
+        };
+        let degraded = || (0..intervals.len()).filter(is_degraded);
+        let recovered_at = degraded().next_back().map_or(0, |last| last + 1);
+        // An error rate that is too low to stand out in one interval shows in their total.
+        let mut afterward = Interval::default();
+        for interval in &intervals[recovered_at..] {
+            afterward.successes.count += interval.successes.count;
+            afterward.failures.count += interval.failures.count;
+        }
+        let keeps_failing = afterward.error_rate() > Some(normal_error_rate + DEGRADED_ERROR_RATE);
+        match degraded().next() {
+            None if afterward.has_errors(normal_error_rate) => f64::INFINITY,
+            None => 0.0,
+            Some(_) if recovered_at == intervals.len() || keeps_failing => f64::INFINITY,
+            Some(first) => (recovered_at - first) as f64 * seconds,
+        }
     }
 }
 

@@ -184,3 +184,17 @@ proptest! {
         prop_assert_eq!(player.timeline().marks().marks(), replay.timeline().marks().marks());
     }
 }
+
+#[test]
+fn compare_pins_the_worst_version_that_was_watched_and_offers_the_first() {
+    let mut player = broken();
+    let first = document(&player);
+    edit(&mut player, EditCommand::Write("groups[2].cores".into(), "1".into()));
+    let outage = document(&player);
+    seek(&mut player, at(15));
+    edit(&mut player, EditCommand::Write("groups[2].cores".into(), "64".into()));
+    perform(&mut player, Action::Compare(CompareAction::Pin));
+    assert_eq!(player.pinned().unwrap().document().groups, outage.groups);
+    perform(&mut player, Action::Compare(CompareAction::PinFirst));
+    assert_eq!(player.pinned().unwrap().document().groups, first.groups);
+}

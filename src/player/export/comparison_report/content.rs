@@ -1,25 +1,28 @@
 //! What a report says, and in which order.
 
+use crate::editor::DEFAULT_TITLE;
 use crate::link::{self, BaselineRun, ViewState};
 use crate::player::export::table::{Table, TableRow};
-use crate::player::queries::comparison::{compare_verdicts, latency_metric, property_title};
+use crate::player::queries::comparison::{TIME_TO_RECOVER, compare_verdicts, latency_metric, property_title};
 use crate::player::queries::differences::{differences, written_settings};
 use crate::player::queries::outcome::{Outcome, SIDE_LETTERS, format_seconds, seeds_note};
 use crate::player::text::translated;
-use crate::sim::Time;
 use crate::timeline::{Cursor, Timeline};
 
-use super::figures::{self, Figure};
-use super::{Block, Highlight, Report, events};
+use super::{Block, Highlight, Report, Snapshot, events, figures};
 
 pub const MAX_HIGHLIGHTS: usize = 3;
 /// The number of changes, and of rows of settings, that are listed. The link has the rest.
 const MAX_LISTED: usize = 80;
 
-/// Writes the report of two finished runs. `designs` shows them at `drawn_at`.
-pub fn write(sides: [&Timeline; 2], outcome: &Outcome, designs: Vec<Figure>, drawn_at: Time, base_url: &str) -> Report {
+/// Writes the report of two finished runs.
+pub(super) fn write(sides: [&Timeline; 2], outcome: &Outcome, snapshot: Snapshot, base_url: &str) -> Report {
     let results = Table::of_outcome(outcome);
-    let mut blocks = summary(sides, outcome, &results);
+    let Snapshot { at: drawn_at, designs, causes } = snapshot;
+    // Without an incident, there is nothing to explain.
+    let has_incident = !outcome.faults.is_empty() || outcome.rows.iter().any(|row| row.name == TIME_TO_RECOVER);
+    let mut blocks: Vec<Block> = causes.into_iter().filter(|_| has_incident).map(Block::Paragraph).collect();
+    blocks.extend(summary(sides, outcome, &results));
     let mut section = |heading: String, content: Vec<Block>| {
         blocks.push(Block::Heading(heading));
         blocks.extend(content);
@@ -36,8 +39,10 @@ pub fn write(sides: [&Timeline; 2], outcome: &Outcome, designs: Vec<Figure>, dra
     section(tr!("Reproduce"), reproduction(sides, base_url));
 
     let [a, b] = sides.map(BaselineRun::from_timeline);
+    let first_fault = events::faults(sides[0]).into_iter().min_by_key(|(at, _)| *at).map(|(_, text)| text);
+    let subject = first_fault.filter(|_| b.document.title == DEFAULT_TITLE).unwrap_or_else(|| b.document.title.clone());
     let title = match a.document.title == b.document.title {
-        true => tr!("{}: before and after", b.document.title),
+        true => tr!("{}: before and after", subject),
         false => format!("{} → {}", translated(&a.document.title), translated(&b.document.title)),
     };
     let view = ViewState { playing: false, pinned: Some(a), ..ViewState::default() };

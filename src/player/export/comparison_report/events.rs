@@ -3,7 +3,7 @@
 use crate::model::names::describe_value;
 use crate::player::export::table::Table;
 use crate::player::queries::comparison::property_title;
-use crate::player::queries::incident::scheduled_actions;
+use crate::player::queries::incident::{scheduled_actions, traffic_changes};
 use crate::player::queries::outcome::{SIDE_LETTERS, format_seconds};
 use crate::scenario::SimAction;
 use crate::sim::{CompactSort, Time};
@@ -44,6 +44,7 @@ pub fn faults(timeline: &Timeline) -> Events {
         let setting = format!("{}: {}", document.display_name(&load.group), load.field.replace('_', " "));
         events.extend(load.steps.iter().map(|step| (step.at, format!("{setting} → {}", describe_value(&step.value)))));
     }
+    events.extend(traffic_changes(document));
     events.retain(|(at, _)| *at <= timeline.now());
     events
 }

@@ -4,10 +4,11 @@ use crate::editor::mermaid::to_mermaid;
 use crate::player::export::paired_image::{NODE_HEIGHT, draw_canvas, draw_name};
 use crate::player::export::paired_plot::{SIDE_PENS, draw_plot, legend};
 use crate::player::export::sheet::Sheet;
+use crate::player::export::table::Table;
 use crate::player::parts::Viewport;
 use crate::player::queries::differences::{differences, side_names};
 use crate::player::queries::incident::{fault_times, planned_end};
-use crate::player::queries::outcome::{Outcome, SIDE_LETTERS};
+use crate::player::queries::outcome::{Outcome, SIDE_LETTERS, format_seconds};
 use crate::player::queries::paired_charts::PairedChart;
 use crate::player::text::translated;
 use crate::scene::{DisplayList, Point};
@@ -18,6 +19,7 @@ use crate::views::Rect;
 use super::Report;
 
 pub const CONTENT_WIDTH: f32 = 840.0;
+const MAX_TABLE_ROWS: usize = 15;
 const CHART_SIZE: (f32, f32) = (410.0, 190.0);
 /// A canvas has a row for every few nodes, within these heights.
 const NODES_PER_ROW: f32 = 2.0;
@@ -31,6 +33,8 @@ pub struct Figure {
     pub size: (f32, f32),
     pub list: DisplayList,
     pub mermaid: String,
+    /// Replaces a Mermaid chart whose lines have gaps, which it cannot draw.
+    pub table: Option<Table>,
 }
 
 /// Returns a time during the first scheduled fault, or else the middle of the run.
@@ -60,7 +64,7 @@ pub fn designs(sides: [&Timeline; 2]) -> [Figure; 2] {
         }
         list.append(&canvas, Point::new(x, y), side);
         let caption = format!("{} · {}", SIDE_LETTERS[side], translated(&names[side]));
-        Figure { caption, size, list, mermaid: to_mermaid(document) }
+        Figure { caption, size, list, mermaid: to_mermaid(document), table: None }
     })
 }
 
@@ -68,7 +72,20 @@ pub fn chart(chart: &PairedChart, outcome: &Outcome) -> Figure {
     let mut list = DisplayList::default();
     draw_plot(chart, outcome, Rect::from_size(CHART_SIZE), &mut list.over);
     let caption = format!("{} · {} · {}", translated(&chart.title), legend(chart, 0), legend(chart, 1));
-    Figure { caption, size: CHART_SIZE, list, mermaid: xy_chart(chart, outcome.until) }
+    Figure { caption, size: CHART_SIZE, list, mermaid: xy_chart(chart, outcome.until), table: table_with_gaps(chart) }
+}
+
+/// Returns a chart's values at a few times, if one of its lines has a gap after its start.
+fn table_with_gaps(chart: &PairedChart) -> Option<Table> {
+    let has_gap = |line: &Vec<(Time, Option<f64>)>| {
+        let mut points = line.iter().skip_while(|(_, value)| value.is_none()).peekable();
+        points.peek().is_none() || points.any(|(_, value)| value.is_none())
+    };
+    let [a, b] = &chart.lines;
+    let points = a.iter().zip(b).step_by(a.len().div_ceil(MAX_TABLE_ROWS).max(1));
+    let rows = points.map(|((at, a), (_, b))| vec![format_seconds(*at), chart.format(*a), chart.format(*b)]).collect();
+    let table = Table { is_numeric: true, ..Table::of_text(&["Time", SIDE_LETTERS[0], SIDE_LETTERS[1]], rows) };
+    chart.lines.iter().any(has_gap).then_some(table)
 }
 
 /// Writes a Mermaid XY chart. Its points are evenly spaced, and it cannot leave a gap.
@@ -83,7 +100,8 @@ fn xy_chart(chart: &PairedChart, until: Time) -> String {
     for line in chart.lines.iter().filter(|line| !line.is_empty()) {
         let steps = line.len() as u64;
         let value = |step: u64| {
-            let point = line.iter().find(|(at, _)| at.0 >= until.0 / steps * step).or(line.last());
+            let point =
+                line.iter().find(|(at, value)| value.is_some() && at.0 >= until.0 / steps * step).or(line.last());
             fixed(point.and_then(|(_, value)| *value).unwrap_or(0.0), 1)
         };
         text += &format!("  line [{}]\n", (0..=steps).map(value).collect::<Vec<_>>().join(", "));

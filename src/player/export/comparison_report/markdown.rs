@@ -10,6 +10,7 @@ use super::{Block, Highlight, Report};
 impl Report {
     pub fn markdown(&self) -> String {
         let mut out = format!("# {}\n", MarkdownText(&self.title));
+        let mut drawn = "";
         for block in &self.blocks {
             out.push('\n');
             out += &match block {
@@ -18,10 +19,14 @@ impl Report {
                 Block::List(items) => items.iter().map(|item| format!("- {}\n", MarkdownText(item))).collect(),
                 Block::Highlights(highlights) => highlights.iter().map(highlight).collect(),
                 Block::Table(content) => table(content),
-                Block::Design(design) => figure(design),
+                Block::Design(design) if design.mermaid == drawn => tr!("B has the same components and arrows.") + "\n",
+                Block::Design(design) => {
+                    drawn = &design.mermaid;
+                    figure(design)
+                }
                 Block::Charts(charts) if charts.is_empty() => continue,
                 Block::Charts(charts) => {
-                    let legend = tr!("A is brown and B is blue. An interval without samples is drawn as 0.");
+                    let legend = tr!("A is brown and B is blue. In a table, a dash is an interval without samples.");
                     format!("{legend}\n\n{}", charts.iter().map(figure).collect::<Vec<_>>().join("\n"))
                 }
                 Block::Link(_) if self.url.starts_with('#') => format!("```text\n{}\n```\n", self.url),
@@ -39,7 +44,8 @@ fn highlight(Highlight { name, values, change, .. }: &Highlight) -> String {
 }
 
 fn figure(figure: &Figure) -> String {
-    format!("### {}\n\n```mermaid\n{}```\n", MarkdownText(&figure.caption), figure.mermaid)
+    let content = figure.table.as_ref().map_or_else(|| format!("```mermaid\n{}```\n", figure.mermaid), table);
+    format!("### {}\n\n{content}", MarkdownText(&figure.caption))
 }
 
 fn table(table: &Table) -> String {

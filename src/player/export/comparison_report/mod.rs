@@ -1,5 +1,6 @@
 //! The report of a comparison. `content` writes it as a list of blocks, which `markdown`, `html` and `image` lay out.
 
+mod cause;
 mod content;
 mod events;
 mod figures;
@@ -84,14 +85,23 @@ pub struct ReportBuilder {
     known: Option<Rc<Outcome>>,
     /// The time at which the canvases are drawn.
     drawn_at: Time,
-    designs: Option<[Figure; 2]>,
+    snapshot: Option<Snapshot>,
+}
+
+/// What the report shows of both runs at one moment of the incident.
+#[derive(Default)]
+struct Snapshot {
+    at: Time,
+    designs: Vec<Figure>,
+    /// The paragraphs that say why.
+    causes: Vec<String>,
 }
 
 impl ReportBuilder {
     /// `analysis` must be at its start.
     pub fn new(analysis: Analysis, known: Option<Rc<Outcome>>) -> ReportBuilder {
         let drawn_at = figures::time_to_draw(analysis.sides()).min(analysis.until());
-        ReportBuilder { analysis, known, drawn_at, designs: None }
+        ReportBuilder { analysis, known, drawn_at, snapshot: None }
     }
 
     pub fn analysis(&self) -> &Analysis {
@@ -100,11 +110,13 @@ impl ReportBuilder {
 
     /// Takes up to `budget` steps on each side. Returns whether the runs are finished.
     pub fn advance(&mut self, budget: u64) -> Result<bool, Problem> {
-        if self.designs.is_some() {
+        if self.snapshot.is_some() {
             return self.analysis.advance(budget);
         }
         if self.analysis.advance_to(self.drawn_at, budget) {
-            self.designs = Some(figures::designs(self.analysis.sides()));
+            let sides = self.analysis.sides();
+            let (designs, causes) = (figures::designs(sides).into(), cause::explain(sides));
+            self.snapshot = Some(Snapshot { at: self.drawn_at, designs, causes });
         }
         Ok(false)
     }
@@ -113,7 +125,6 @@ impl ReportBuilder {
     pub fn finish(mut self, base_url: &str) -> Result<Report, Problem> {
         while !self.advance(u64::MAX)? {}
         let outcome = self.known.unwrap_or_else(|| Rc::new(self.analysis.outcome()));
-        let designs = self.designs.into_iter().flatten().collect();
-        Ok(content::write(self.analysis.sides(), &outcome, designs, self.drawn_at, base_url))
+        Ok(content::write(self.analysis.sides(), &outcome, self.snapshot.unwrap_or_default(), base_url))
     }
 }

@@ -219,6 +219,57 @@ fn the_suggested_properties_of_a_queue_tell_a_backlog_from_its_fix() {
 }
 
 #[test]
+fn a_fix_that_fails_every_write_is_better_in_nothing() {
+    let database = r#""sql-database", count = 2, config = { replication = "asynchronous", replication_lag = "2s" } }"#;
+    let shop = format!("{SHOP}{}", OUTAGE.replace("\"db\"", "\"db-1\""))
+        .replace(r#""sql-database" }"#, database)
+        .replace("rate = 100", "rate = 100, write_fraction = 0.1")
+        .replace(r#""db"], call = {}"#, r#""db"], call = { timeout = "500ms", policy = "nearest" }"#);
+    let player = compare(&shop, &[("db.replication", Value::text("synchronous"))], 60);
+    let rows = comparison(&player).unwrap().rows;
+    assert!(rows[0].name == "Error rate" && rows.iter().all(|row| row.is_better != Some(true)), "{rows:#?}");
+    assert_eq!(row(&player, "Time to recover").values[1], "not recovered");
+    assert!(player.timeline().document().warnings()[0].to_string().contains("times out after 500ms"));
+}
+
+#[test]
+fn two_runs_without_a_success_have_an_error_rate() {
+    let dead = format!(r#"{SHOP}events = [{{ at = "0s", then = [{{ kill.node = "db" }}] }}]"#);
+    assert_eq!(values(&compare(&dead, &[], 10), "Error rate"), Some([Some(100.0); 2]));
+}
+
+#[test]
+fn jobs_that_a_crash_interrupts_are_counted() {
+    let calm = PIPELINE
+        .replace("rate = 5", "rate = 5, max_requests = 2")
+        .replace("count = 2", r#"count = 2, service_time.constant = "3s""#);
+    let crash = format!(r#"{calm}events = [{{ at = "2500ms", then = [{{ kill.node = "workers" }}] }}]"#);
+    let player = compare_texts(&crash, &calm, 10);
+    assert_eq!(values(&player, "Jobs finished"), Some([Some(0.0), Some(2.0)]));
+    assert_eq!(values(&player, "Jobs interrupted"), Some([Some(2.0), Some(0.0)]));
+    assert_eq!(values(&compare_texts(&crash, &calm, 2), "Jobs interrupted"), None, "they are still in progress");
+}
+
+#[test]
+fn the_report_opens_with_the_cause_and_leaves_gaps_empty() {
+    let outage = format!("{SHOP}{OUTAGE}");
+    let fixed = outage.replace(r#""db"], call = {}"#, r#""db"], call = { timeout = "100ms", optional = true }"#);
+    let report = compare_texts(&outage, &fixed, 12).report("");
+    let [before, after] = [2, 4].map(|line| report.lines().nth(line).unwrap());
+    for fact in [
+        "at 10 s: kill db",
+        "100% of the",
+        "db had 1 of 1 nodes down",
+        "its 32 threads",
+        "32 requests in api were waiting for db",
+    ] {
+        assert!(before.contains(fact), "{fact}: {before}");
+    }
+    assert!(after.contains(", 0% of the requests failed") && !after.contains("threads"), "{after}");
+    assert!(report.contains(" s | – | ") && report.matches("flowchart LR").count() == 1, "{report}");
+}
+
+#[test]
 fn an_added_component_is_one_change() {
     let cached = SHOP
         .replace(r#"  { name = "db""#, r#"  { name = "cache", kind = "cache" }, { name = "db""#)
