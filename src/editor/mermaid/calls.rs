@@ -1,17 +1,19 @@
 //! Turns a flowchart's edges into calls. People draw replies, data flow and plain lines, whereas a call runs from a
 //! caller to a callee and never in a cycle. Every edge that is not taken as drawn gets a note.
 
-use std::fmt;
-
 use crate::common::calls::why_cannot_call;
 use crate::editor::Preset;
 use crate::model::find_kind;
-use crate::scenario::ProblemKind;
 use crate::sim::CompactSort;
 
-use super::flowchart::{Edge, Flowchart, Heads};
-use super::guesses::{Guesses, Kind, MAX_REPLICAS, has_word, unique_name};
+use super::arrows::{ArrowGuess, Mode};
+use super::flowchart::{Flowchart, Heads};
+use super::guesses::{Guesses, Kind};
+use super::notes::{Note, NoteKind};
+use super::words::{has_word, is_listed, unique_name};
 
+/// The words that name a database's role, which no longer fit once its replicas have joined its group.
+const PRIMARY_WORDS: &str = "primary master main leader writer";
 /// The labels of arrows that answer a request.
 const REPLY_WORDS: &str = "response reply return result ack";
 /// The workers of a group whose label gives no number. Each takes one job at a time.
@@ -26,71 +28,33 @@ pub struct Group {
     pub count: u32,
     /// The subgraph of each replica's region, round-robin.
     pub regions: Vec<usize>,
-    line: usize,
+    pub line: usize,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// An edge of the flowchart, between groups.
+#[derive(Clone, Copy)]
+struct Edge {
+    from: usize,
+    to: usize,
+    heads: Heads,
+    line: usize,
+    /// Its index in the flowchart.
+    source: usize,
+}
+
+#[derive(Clone, Debug)]
 pub struct Call {
     pub from: usize,
     pub to: usize,
+    pub arrow: ArrowGuess,
+    /// The index of its edge in the flowchart, unless it was added.
+    pub source: Option<usize>,
     line: usize,
 }
 
-/// A way in which the architecture differs from the flowchart.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Note {
-    pub line: usize,
-    pub kind: NoteKind,
-}
-
-/// The texts are titles: the two ends of an arrow as drawn, or one node.
-#[derive(Clone, Debug, PartialEq)]
-pub enum NoteKind {
-    Reply(String, String),
-    Cycle(String, String),
-    Impossible(String, String, &'static str),
-    Reversed(String, String),
-    /// The caller and the callee that were chosen for a line with two heads or none.
-    Directed(String, String),
-    /// The replica and its primary.
-    Replica(String, String),
-    AddedWorker(String),
-    AddedQueue(String),
-    AddedClients(String),
-    Idle(String),
-    Unconnected(String),
-}
-
-impl NoteKind {
-    pub(super) fn problem_kind(&self) -> ProblemKind {
-        match self {
-            Self::Reply(..) | Self::Cycle(..) | Self::Impossible(..) => ProblemKind::Skipped,
-            Self::Reversed(..)
-            | Self::Directed(..)
-            | Self::Replica(..)
-            | Self::AddedWorker(_)
-            | Self::AddedQueue(_)
-            | Self::AddedClients(_) => ProblemKind::Adjusted,
-            Self::Idle(_) | Self::Unconnected(_) => ProblemKind::IdleComponent,
-        }
-    }
-}
-
-impl fmt::Display for NoteKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&match self {
-            Self::Reply(from, to) => tr!("{from} → {to} was dropped, because every call already has a reply"),
-            Self::Cycle(from, to) => tr!("{from} → {to} was dropped, because the calls would form a cycle"),
-            Self::Impossible(from, to, reason) => tr!("{from} → {to} was dropped: {reason}"),
-            Self::Reversed(from, to) => tr!("{from} → {to} was turned around"),
-            Self::Directed(from, to) => tr!("the line has no single direction, and became {from} → {to}"),
-            Self::Replica(replica, primary) => tr!("{replica} became a read replica of {primary}"),
-            Self::AddedWorker(queue) => tr!("a worker was added to take the jobs of {queue}"),
-            Self::AddedQueue(worker) => tr!("a queue was added in front of {worker}"),
-            Self::AddedClients(entry) => tr!("clients were added in front of {entry}"),
-            Self::Idle(title) => tr!("nothing calls {title}, so it is idle"),
-            Self::Unconnected(title) => tr!("{title} was left out, because it has no call"),
-        })
+impl Call {
+    fn new(from: usize, to: usize, line: usize) -> Call {
+        Call { from, to, arrow: ArrowGuess::default(), source: None, line }
     }
 }
 
@@ -111,7 +75,7 @@ impl Design {
             title: guess.title.clone(),
             kind: guess.kind.role(),
             preset: guess.kind.preset(),
-            count: guess.count.unwrap_or(default_count(guess.kind)),
+            count: guess.count.unwrap_or(default_count(guess.kind)).min(guess.kind.max_replicas()),
             regions: region_of(index).into_iter().collect(),
             line: flowchart.nodes[index].line,
         });
@@ -120,19 +84,29 @@ impl Design {
         let mut design =
             Design { groups: groups.collect(), calls: Vec::new(), notes: Vec::new(), names: names.cloned().collect() };
 
-        let mut edges = flowchart.edges.clone();
-        let replicas = design.merge_replicas(&mut edges);
+        for (group, guess) in guesses.nodes.iter().enumerate() {
+            let Group { count, line, .. } = design.groups[group];
+            if guess.count > Some(count) {
+                design.note(line, NoteKind::FewerReplicas(design.title(group), count));
+            }
+        }
+        let edges = flowchart.edges.iter().enumerate();
+        let mut edges: Vec<Edge> = edges
+            .map(|(source, edge)| Edge { from: edge.from, to: edge.to, heads: edge.heads, line: edge.line, source })
+            .collect();
+        let mut removed = design.remove_passive(guesses, &mut edges);
+        removed.extend(design.merge_replicas(&mut edges));
         let depths = design.depths(&edges);
         // Of the arrows in a cycle, the one that is considered last is dropped.
         let mut order: Vec<(bool, &Edge)> =
-            edges.iter().map(|edge| (has_word(&edge.label, REPLY_WORDS), edge)).collect();
+            edges.iter().map(|edge| (has_word(&flowchart.edges[edge.source].label, REPLY_WORDS), edge)).collect();
         order.compact_sort_by_key(|(is_reply, edge)| (*is_reply, edge.heads != Heads::One, depths[edge.from]));
         for (_, edge) in order {
-            design.add_edge(edge, &edges, &depths);
+            design.add_edge(edge, &guesses.arrows[edge.source], &edges, &depths);
         }
-        design.complete(&replicas);
+        design.complete(&removed);
+        design.note_arrows();
         design.calls.compact_sort_by_key(|call| call.line);
-        design.notes.compact_sort_by_key(|note| note.line);
         design
     }
 
@@ -142,6 +116,29 @@ impl Design {
 
     pub fn callees(&self, group: usize) -> impl Iterator<Item = usize> {
         self.calls.iter().filter(move |call| call.from == group).map(|call| call.to)
+    }
+
+    pub fn callers(&self, group: usize) -> impl Iterator<Item = usize> {
+        self.calls.iter().filter(move |call| call.to == group).map(|call| call.from)
+    }
+
+    /// Returns the indices of a group's calls.
+    pub fn calls_of(&self, group: usize) -> Vec<usize> {
+        (0..self.calls.len()).filter(|call| self.calls[*call].from == group).collect()
+    }
+
+    /// Returns the groups in an order in which every caller precedes its callees.
+    pub fn callers_first(&self) -> Vec<usize> {
+        let reach: Vec<usize> = (0..self.groups.len()).map(|group| self.reachable(group).len()).collect();
+        let mut order: Vec<usize> = (0..self.groups.len()).collect();
+        order.compact_sort_by_key(|group| usize::MAX - reach[*group]);
+        order
+    }
+
+    /// Returns whether a call can be optional or asynchronous. A cache lookup always is the first, and a job the second.
+    pub fn has_mode(&self, call: &Call) -> bool {
+        matches!(self.groups[call.from].kind, Kind::Service | Kind::Worker | Kind::External)
+            && !matches!(self.groups[call.to].kind, Kind::Cache | Kind::Queue)
     }
 
     /// Returns whether a group balances over callees in several regions, and so should prefer the nearest.
@@ -156,23 +153,67 @@ impl Design {
         self.calls.iter().any(|call| call.from == group || call.to == group)
     }
 
+    /// Removes the nodes that carry no user requests, and returns them. The arrows through a directory are joined.
+    fn remove_passive(&mut self, guesses: &Guesses, edges: &mut Vec<Edge>) -> Vec<usize> {
+        let passive: Vec<usize> = (0..guesses.nodes.len()).filter(|node| guesses.nodes[*node].is_passive).collect();
+        for node in passive.iter().copied() {
+            self.note(self.groups[node].line, NoteKind::Passive(self.title(node)));
+            let is_joined = |edge: &&Edge| guesses.nodes[node].is_directory && edge.heads == Heads::One;
+            let mut joined = Vec::new();
+            // A database that reports to its directory does not call the other databases.
+            for incoming in edges.iter().filter(is_joined).filter(|edge| edge.to == node) {
+                let is_new = |edge: &&Edge| {
+                    edge.to != incoming.from
+                        && edges.iter().all(|known| (known.from, known.to) != (incoming.from, edge.to))
+                };
+                let outgoing = edges.iter().filter(is_joined).filter(|edge| edge.from == node).filter(is_new);
+                let is_store = matches!(self.groups[incoming.from].kind, Kind::Database | Kind::Cache);
+                joined.extend(outgoing.filter(|_| !is_store).map(|edge| Edge { to: edge.to, ..*incoming }));
+            }
+            edges.extend(joined.into_iter().take(super::flowchart::MAX_EDGES.saturating_sub(edges.len())));
+            edges.retain(|edge| edge.from != node && edge.to != node);
+        }
+        passive
+    }
+
+    fn note_arrows(&mut self) {
+        for call in self.calls.clone() {
+            let (from, to) = (self.title(call.from), self.title(call.to));
+            let note = match call.arrow.mode {
+                Mode::Optional if self.has_mode(&call) => Some(NoteKind::Optional(from, to)),
+                Mode::Asynchronous if self.has_mode(&call) => Some(NoteKind::Asynchronous(from, to)),
+                _ => call.arrow.unknown.map(|label| NoteKind::UnknownLabel(from, to, label)),
+            };
+            self.notes.extend(note.map(|kind| Note { line: call.line, kind }));
+        }
+    }
+
     /// Makes each database that another points to a replica in that one's group. Returns those databases.
     fn merge_replicas(&mut self, edges: &mut Vec<Edge>) -> Vec<usize> {
         let mut replicas = Vec::new();
         let is_replication = |groups: &[Group], edge: &Edge| {
-            edge.from != edge.to && [edge.from, edge.to].iter().all(|end| groups[*end].kind == Kind::Database)
+            let ends = [&groups[edge.from], &groups[edge.to]];
+            let is_cache_copy =
+                ends.iter().all(|end| end.kind == Kind::Cache) && has_word(&ends[1].title, "replica slave standby");
+            edge.from != edge.to && (is_cache_copy || ends.iter().all(|end| end.kind == Kind::Database))
         };
         while let Some(index) = edges.iter().position(|edge| is_replication(&self.groups, edge)) {
             let Edge { from: primary, to: replica, line, .. } = edges[index];
             self.note(line, NoteKind::Replica(self.title(replica), self.title(primary)));
             let regions_of = |group: &Group| group.regions.iter().cycle().take(group.count as usize).copied().collect();
             let regions: [Vec<usize>; 2] = [primary, replica].map(|end| regions_of(&self.groups[end]));
-            let count = (self.groups[primary].count + self.groups[replica].count).min(MAX_REPLICAS);
+            let count = (self.groups[primary].count + self.groups[replica].count).min(Kind::Database.max_replicas());
             self.groups[primary].count = count;
             self.groups[primary].regions = regions.concat().into_iter().take(count as usize).collect();
             edges.retain(|edge| ![(primary, replica), (replica, primary)].contains(&(edge.from, edge.to)));
             for end in edges.iter_mut().flat_map(|edge| [&mut edge.from, &mut edge.to]).filter(|end| **end == replica) {
                 *end = primary;
+            }
+            let name = self.groups[primary].name.split('-').filter(|word| !is_listed(PRIMARY_WORDS, word));
+            let name = name.collect::<Vec<_>>().join("-");
+            if name.starts_with(|c: char| c.is_ascii_alphabetic()) && !self.names.contains(&name) {
+                self.names.push(name.clone());
+                self.groups[primary].name = name;
             }
             replicas.push(replica);
         }
@@ -196,11 +237,13 @@ impl Design {
         depths
     }
 
-    fn add_edge(&mut self, edge: &Edge, edges: &[Edge], depths: &[usize]) {
+    fn add_edge(&mut self, edge: &Edge, arrow: &ArrowGuess, edges: &[Edge], depths: &[usize]) {
         let Edge { from, to, heads, line, .. } = *edge;
         let is_directed = heads == Heads::One;
         let drawn = (self.title(from), self.title(to));
-        if self.has_call(from, to) || !is_directed && self.has_call(to, from) {
+        if let Some(call) = self.calls.iter_mut().find(|call| (call.from, call.to) == (from, to)) {
+            return call.arrow.merge(arrow);
+        } else if !is_directed && self.has_call(to, from) {
             return;
         } else if self.has_call(to, from) {
             return self.note(line, NoteKind::Reply(drawn.0, drawn.1));
@@ -218,7 +261,12 @@ impl Design {
             _ => !is_directed && depths[to] < depths[from],
         };
         let (caller, callee) = if is_reversed { (to, from) } else { (from, to) };
-        let note = match self.connect(caller, callee, line) {
+        let first_new = self.calls.len();
+        let result = self.connect(caller, callee, line);
+        if let Some(call) = self.calls.get_mut(first_new) {
+            (call.arrow, call.source) = (arrow.clone(), Some(edge.source));
+        }
+        let note = match result {
             Err(Refusal::Cycle) => NoteKind::Cycle(drawn.0, drawn.1),
             Err(Refusal::Kinds(reason)) => NoteKind::Impossible(drawn.0, drawn.1, reason),
             Ok(()) if !is_directed => NoteKind::Directed(self.title(caller), self.title(callee)),
@@ -243,24 +291,24 @@ impl Design {
         };
         if let Some((kind, note)) = via {
             let added = self.add_group(kind, to, line, note);
-            self.calls.extend([Call { from, to: added, line }, Call { from: added, to, line }]);
+            self.calls.extend([Call::new(from, added, line), Call::new(added, to, line)]);
             return Ok(());
         }
         let [caller, callee] = [from, to].map(|end| find_kind(self.groups[end].preset.kind));
         if let Some(reason) = caller.zip(callee).and_then(|(caller, callee)| why_cannot_call(caller, callee)) {
             return Err(Refusal::Kinds(reason));
         }
-        self.calls.push(Call { from, to, line });
+        self.calls.push(Call::new(from, to, line));
         Ok(())
     }
 
     /// Gives queues workers and the design clients, and notes what gets no traffic.
-    fn complete(&mut self, replicas: &[usize]) {
+    fn complete(&mut self, removed: &[usize]) {
         for queue in 0..self.groups.len() {
             if self.groups[queue].kind == Kind::Queue && self.is_used(queue) && self.callees(queue).next().is_none() {
                 let line = self.groups[queue].line;
                 let worker = self.add_group(Kind::Worker, queue, line, NoteKind::AddedWorker(self.title(queue)));
-                self.calls.push(Call { from: queue, to: worker, line });
+                self.calls.push(Call::new(queue, worker, line));
             }
         }
         if self.calls.iter().all(|call| self.groups[call.from].kind != Kind::Clients) {
@@ -273,7 +321,7 @@ impl Design {
                 let _ = self.connect(clients, entry, line);
             }
         }
-        for group in (0..self.groups.len()).filter(|group| !replicas.contains(group)) {
+        for group in (0..self.groups.len()).filter(|group| !removed.contains(group)) {
             let Group { line, kind, .. } = self.groups[group];
             if !self.is_used(group) {
                 self.note(line, NoteKind::Unconnected(self.title(group)));
@@ -321,7 +369,7 @@ impl Design {
         self.groups[group].title.clone()
     }
 
-    fn note(&mut self, line: usize, kind: NoteKind) {
+    pub fn note(&mut self, line: usize, kind: NoteKind) {
         self.notes.push(Note { line, kind });
     }
 }

@@ -2,12 +2,16 @@
 
 use crate::editor::{PALETTE, Preset};
 
-use super::flowchart::{Flowchart, Heads, Shape};
+use super::arrows::{ArrowGuess, Mode};
+use super::flowchart::{Edge, Flowchart, Heads, Shape};
+use super::words::{has_word, is_listed, unique_name, words};
 
-/// The maximum length of a name that is made from a label.
-const MAX_NAME_CHARS: usize = 24;
-/// The maximum replicas that a label can ask for. It is that of a database.
-pub const MAX_REPLICAS: u32 = 16;
+/// A larger number after an `x` is no count.
+const MAX_COUNT: u32 = 250;
+/// The names that only look like counts.
+const NOT_COUNTS: [&str; 3] = ["x11", "x64", "x86"];
+/// The maximum replicas of a group. Those of a database or a log form a full mesh, and have a lower limit.
+const MAX_REPLICAS: u32 = 50;
 
 /// The components of the palette that make or take calls, in its order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +47,14 @@ impl Kind {
         if self == Kind::Log { Kind::Queue } else { self }
     }
 
+    pub(super) fn has_routes(self) -> bool {
+        matches!(self, Kind::Clients | Kind::Balancer | Kind::Limiter)
+    }
+
+    pub(super) fn max_replicas(self) -> u32 {
+        if matches!(self, Kind::Database | Kind::Log) { crate::common::calls::MAX_REPLICAS } else { MAX_REPLICAS }
+    }
+
     pub fn preset(self) -> &'static Preset {
         &PALETTE[self as usize]
     }
@@ -52,33 +64,58 @@ impl Kind {
 const NOUNS: [(Kind, &str); 9] = [
     (
         Kind::Clients,
-        "client user customer browser visitor mobile phone iphone ios android internet device actor player",
+        "client user customer browser visitor mobile phone iphone ios android internet device actor player shopper buyer guest employee crowd traffic k6 locust jmeter cliente usuario utilisateur 用户 客户端 浏览器 クライアント ユーザー пользовател клиент",
     ),
-    (Kind::Balancer, "lb balancer loadbalancer proxy gateway gw ingress router dns cdn"),
+    (
+        Kind::Balancer,
+        "lb balancer loadbalancer proxy gateway gw ingress router cdn vip tunnel 负载均衡 网关 ロードバランサ",
+    ),
     (Kind::Limiter, "limiter throttle throttler waf"),
-    (Kind::Service, "service svc microservice api server app application backend frontend ui function lambda"),
-    (Kind::Cache, "cache caching"),
-    (Kind::Database, "db database datastore store storage sql warehouse"),
-    (Kind::Queue, "queue broker bus topic stream mq dlq"),
+    (
+        Kind::Service,
+        "service svc microservice api server app application backend frontend ui console portal function lambda",
+    ),
+    (Kind::Cache, "cache caching 缓存 キャッシュ"),
+    (Kind::Database, "db database datastore store storage sql warehouse 数据库 データベース"),
+    (Kind::Queue, "queue broker bus topic stream mq dlq 队列"),
     (Kind::Worker, "worker consumer subscriber processor"),
     (Kind::External, "external provider vendor saas bucket smtp party"),
 ];
 
 /// Products, which outrank a vague noun: a "Redis server" is a cache.
 const PRODUCTS: [(Kind, &str); 7] = [
-    (Kind::Balancer, "nginx haproxy envoy traefik caddy kong elb alb nlb cloudfront cloudflare route53"),
+    (
+        Kind::Balancer,
+        "nginx haproxy envoy traefik caddy kong elb alb nlb cloudfront cloudflare cloudflared istio keepalived",
+    ),
     (Kind::Cache, "redis memcached memcache valkey varnish elasticache"),
     (
         Kind::Database,
         "postgres postgresql pg mysql mariadb sqlite mssql oracle rds aurora mongo mongodb cassandra dynamodb cockroachdb \
          spanner firestore elasticsearch opensearch clickhouse influxdb neo4j",
     ),
-    (Kind::Queue, "rabbitmq rabbit sqs sns nats pubsub activemq eventbridge bullmq"),
+    (Kind::Queue, "rabbitmq rabbit sqs sns nats pubsub activemq rocketmq eventbridge bullmq"),
     (Kind::Log, "kafka kinesis pulsar redpanda msk"),
     (Kind::Worker, "celery sidekiq"),
-    (Kind::External, "s3 gcs minio stripe paypal adyen twilio sendgrid mailgun ses slack openai auth0 okta firebase"),
+    (
+        Kind::External,
+        "s3 gcs minio stripe paypal adyen twilio sendgrid mailgun ses slack openai auth0 okta cognito firebase github gemini anthropic bedrock textract",
+    ),
 ];
 
+/// Connection poolers, which a database's name or shape would otherwise turn into the database.
+const POOLERS: &str = "pgbouncer pgpool proxysql pgcat pooler";
+/// Boxes that say where a service is, or that group its instances. Requests go past them.
+const DIRECTORIES: &str = "dns route53 sentinel consul eureka discovery asg";
+/// Monitoring, deployment and coordination.
+const PASSIVE_WORDS: &str = "prometheus grafana loki tempo jaeger zipkin kibana logstash fluentd fluent promtail alloy datadog \
+                             sentry alertmanager cloudwatch otel opentelemetry telemetry monitoring monitor observability \
+                             metric tracing exporter zookeeper etcd patroni autoscaler hpa configmap argo argocd jenkins \
+                             terraform velero flagd";
+/// Pairs of words that do the same.
+const DIRECTORY_PHRASES: [&str; 4] = ["scaling group", "autoscaling group", "target group", "service registry"];
+const PASSIVE_PHRASES: [&str; 1] = ["control plane"];
+const CLIENT_PHRASES: [&str; 3] = ["load generator", "load tester", "load test"];
 const REGION_WORDS: &str = "region datacenter datacentre us usa eu uk ap apac emea asia europe america australia east west \
                             eastus westus westeurope northeurope virginia ohio oregon ireland frankfurt london tokyo \
                             singapore sydney mumbai";
@@ -86,13 +123,17 @@ const REPLICA_WORDS: &str = "replica instance pod node server worker consumer co
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeGuess {
-    /// The first line of its label.
+    /// The first line of its label, or all lines if another node has the same first line.
     pub title: String,
     /// The name of its group.
     pub name: String,
     pub kind: Kind,
     /// The replicas, if the label gives them.
     pub count: Option<u32>,
+    /// Whether it carries no user requests, and is left out.
+    pub is_passive: bool,
+    /// Whether the arrows into it then continue along the arrows out of it.
+    pub is_directory: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -103,10 +144,11 @@ pub struct SubgraphGuess {
     pub is_region: bool,
 }
 
-/// One guess for each node and each subgraph of a flowchart, in its order.
+/// One guess for each node, edge and subgraph of a flowchart, in its order.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Guesses {
     pub nodes: Vec<NodeGuess>,
+    pub arrows: Vec<ArrowGuess>,
     pub subgraphs: Vec<SubgraphGuess>,
 }
 
@@ -115,24 +157,63 @@ impl Guesses {
         let mut names = Vec::new();
         let by_text: Vec<Kind> = (0..flowchart.nodes.len()).map(|node| kind_by_text(flowchart, node)).collect();
         let roles: Vec<Kind> = by_text.iter().map(|kind| kind.role()).collect();
-        let nodes = flowchart.nodes.iter().enumerate().map(|(index, node)| {
-            let label = if node.label.is_empty() { &node.id } else { &node.label };
-            let title = label.lines().next().unwrap_or_default().to_owned();
-            let kind = declared_kind(&node.classes).unwrap_or_else(|| match by_text[index] {
+        let labels: Vec<&str> =
+            flowchart.nodes.iter().map(|node| if node.label.is_empty() { &*node.id } else { &node.label }).collect();
+        let nodes = flowchart.nodes.iter().zip(&labels).enumerate().map(|(index, (node, label))| {
+            let (first_line, whole) = (label.lines().next().unwrap_or_default(), label.replace('\n', " "));
+            let is_ambiguous = labels.iter().filter(|other| other.lines().next() == Some(first_line)).count() > 1;
+            let title = if is_ambiguous { whole.clone() } else { first_line.to_owned() };
+            let declared = declared_kind(&node.classes);
+            let kind = declared.unwrap_or_else(|| match by_text[index] {
                 Kind::Log => Kind::Log,
                 _ => kind_by_arrows(flowchart, index, &roles),
             });
-            let name = unique_name(&[&title, &node.id, kind.preset().name], &mut names);
-            NodeGuess { title, name, kind, count: replicas(label) }
+            let distinct = whole.replace(['(', ')'], " ");
+            let name = unique_name(&[&title, &node.id, kind.preset().name, &distinct], &mut names);
+            let is_directory = has_word(first_line, DIRECTORIES) || has_phrase(first_line, &DIRECTORY_PHRASES);
+            let has_callee = flowchart.edges.iter().any(|edge| edge.from == index);
+            // A scaling group without an arrow to its instances stands for them.
+            let is_group = !has_callee && has_word(first_line, "group asg");
+            let is_passive =
+                declared.is_none() && (is_directory && !is_group || is_passive(flowchart, index, first_line));
+            NodeGuess { title, name, kind, count: replicas(label), is_passive, is_directory }
         });
-        let nodes = nodes.collect();
+        let nodes: Vec<NodeGuess> = nodes.collect();
+        let dots_matter = 2 * flowchart.edges.iter().filter(|edge| edge.is_dotted).count() <= flowchart.edges.len();
+        let arrow = |edge: &Edge| {
+            let guess = ArrowGuess::new(edge, dots_matter && nodes[edge.to].kind != Kind::Database);
+            // "Events" that go into a database are data, not a way to call it.
+            let is_data = nodes[edge.to].kind == Kind::Database && !has_word(&edge.label, "async asynchronous");
+            if is_data && guess.mode == Mode::Asynchronous {
+                ArrowGuess { mode: Mode::Required, ..guess }
+            } else {
+                guess
+            }
+        };
+        let arrows = flowchart.edges.iter().map(arrow).collect();
         let subgraphs = flowchart.subgraphs.iter().map(|subgraph| {
             let is_region = has_word(&subgraph.title, REGION_WORDS);
             let name = unique_name(&[subgraph.title.trim_start_matches("Region "), &subgraph.id, "region"], &mut names);
             SubgraphGuess { title: subgraph.title.replace('\n', " "), name, is_region }
         });
-        Guesses { nodes, subgraphs: subgraphs.collect() }
+        Guesses { nodes, arrows, subgraphs: subgraphs.collect() }
     }
+}
+
+fn has_phrase(text: &str, phrases: &[&str]) -> bool {
+    let text = words(text).join(" ");
+    phrases.iter().any(|phrase| text.contains(phrase))
+}
+
+/// Returns whether a node monitors, deploys or coordinates the others. A "Metrics API" is a service like any other.
+fn is_passive(flowchart: &Flowchart, node: usize, title: &str) -> bool {
+    let is_tooling = |around: usize| {
+        let title = &flowchart.subgraphs[around].title;
+        has_word(title, "observability monitoring telemetry") || has_phrase(title, &PASSIVE_PHRASES)
+    };
+    has_word(title, PASSIVE_WORDS) && !has_word(title, "api service")
+        || has_phrase(title, &PASSIVE_PHRASES)
+        || flowchart.subgraphs_of(node).next().is_some_and(is_tooling)
 }
 
 /// Returns the kind that a class such as `:::sql-database` names. An exported design has these.
@@ -147,7 +228,10 @@ fn kind_by_text(flowchart: &Flowchart, index: usize) -> Kind {
     let by_words = declared_kind(&node.classes).or_else(|| phrases.find_map(kind_by_words));
     let is_external =
         flowchart.subgraphs_of(index).any(|around| has_word(&flowchart.subgraphs[around].title, "external third"));
+    let title = node.label.lines().next().unwrap_or(&node.id);
     match (by_words, node.shape) {
+        _ if has_word(title, POOLERS) => Kind::Service,
+        _ if has_phrase(title, &CLIENT_PHRASES) => Kind::Clients,
         // "Event bus (Kafka)" names the product later.
         (Some(Kind::Queue), _) if phrases.any(|phrase| kind_by_words(phrase) == Some(Kind::Log)) => Kind::Log,
         (Some(kind @ (Kind::Cache | Kind::Queue | Kind::Log | Kind::External)), _) => kind,
@@ -164,10 +248,13 @@ fn kind_by_text(flowchart: &Flowchart, index: usize) -> Kind {
 fn kind_by_words(phrase: &str) -> Option<Kind> {
     let words = words(phrase);
     let last_in = |table: &[(Kind, &str)]| {
-        words.iter().rev().find_map(|word| Some(table.iter().find(|(_, list)| is_listed(list, word))?.0))
+        let by_word = words.iter().rev().find_map(|word| table.iter().find(|(_, list)| is_listed(list, word)));
+        by_word.or_else(|| table.iter().find(|(_, list)| has_word(phrase, list))).map(|(kind, _)| *kind)
     };
     let is_client_app = has_word(phrase, "mobile ios android client") && has_word(phrase, "app application");
     match (last_in(&NOUNS), last_in(&PRODUCTS)) {
+        // A "MinIO console" or a "Frontend (nginx)" serves pages.
+        (Some(Kind::Service), _) if has_word(phrase, "console frontend ui") => Some(Kind::Service),
         (None | Some(Kind::Service | Kind::Database), Some(product)) => Some(product),
         (Some(Kind::Queue), Some(Kind::Log)) => Some(Kind::Log),
         (Some(Kind::Service), _) if has_word(phrase, "external party") => Some(Kind::External),
@@ -215,68 +302,12 @@ fn is_called_early(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> bool {
 fn replicas(label: &str) -> Option<u32> {
     let label = label.to_lowercase().replace('×', " x").replace(" x ", " x");
     let is_separator = |c: char| c.is_whitespace() || "(),".contains(c);
-    let tokens: Vec<&str> = label.split(is_separator).filter(|token| !token.is_empty()).collect();
+    let tokens: Vec<&str> =
+        label.split(is_separator).filter(|token| !token.is_empty() && !NOT_COUNTS.contains(token)).collect();
     let count = tokens.iter().enumerate().find_map(|(index, token)| {
         let is_counted =
             tokens.get(index + 1).is_some_and(|next| next.ends_with('s') && is_listed(REPLICA_WORDS, next));
         token.strip_prefix('x').or(token.strip_suffix('x')).or(is_counted.then_some(token))?.parse::<u32>().ok()
     });
-    count.map(|count| count.clamp(1, MAX_REPLICAS))
-}
-
-/// Splits a text into lowercase words, also at the capitals of `camelCase`. A product keeps its spelling.
-fn words(text: &str) -> Vec<String> {
-    let mut words = Vec::new();
-    for token in text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|token| !token.is_empty()) {
-        let is_product = PRODUCTS.iter().any(|(_, list)| is_listed(list, &token.to_ascii_lowercase()));
-        let bytes = token.as_bytes();
-        let starts_word = |index: &usize| {
-            let follows_acronym =
-                bytes.get(index + 1).is_some_and(u8::is_ascii_lowercase) && &token[index + 1..] != "s";
-            !is_product
-                && bytes[*index].is_ascii_uppercase()
-                && (bytes[index - 1].is_ascii_lowercase() || follows_acronym)
-        };
-        let mut start = 0;
-        for end in (2..token.len()).filter(starts_word).chain([token.len()]) {
-            words.push(token[start..end].to_ascii_lowercase());
-            start = end;
-        }
-    }
-    words
-}
-
-/// Returns whether a text has one of the words in a list.
-pub(super) fn has_word(text: &str, list: &str) -> bool {
-    words(text).iter().any(|word| is_listed(list, word))
-}
-
-/// Returns whether a list has a word, in the singular or without its number.
-fn is_listed(list: &str, word: &str) -> bool {
-    let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
-    list.split(' ').any(|listed| listed == word || listed == stem || Some(listed) == stem.strip_suffix('s'))
-}
-
-/// Makes a name from the first text that has ASCII letters, and adds it to `taken`.
-pub(super) fn unique_name(texts: &[&str], taken: &mut Vec<String>) -> String {
-    let slug = |text: &&str| {
-        let mut name = String::new();
-        for word in words(text.split(['(', '×']).next().unwrap_or_default()) {
-            // A hyphen and a number would be the name of another group's node.
-            let is_number = word.starts_with(|c: char| c.is_ascii_digit());
-            let is_count = word.strip_prefix('x').is_some_and(|rest| rest.parse::<u32>().is_ok());
-            if !name.is_empty() && name.len() + word.len() >= MAX_NAME_CHARS {
-                break;
-            } else if !(is_count || is_number && name.is_empty()) {
-                name.extend([if name.is_empty() || is_number { "" } else { "-" }, &word]);
-            }
-        }
-        name.truncate(MAX_NAME_CHARS);
-        Some(name).filter(|name| !name.is_empty())
-    };
-    let base = texts.iter().find_map(slug).unwrap_or_default();
-    let mut candidates = std::iter::once(base.clone()).chain((2..).map(|number| format!("{base}{number}")));
-    let name = candidates.find(|name| !taken.contains(name)).unwrap_or_default();
-    taken.push(name.clone());
-    name
+    count.filter(|count| *count <= MAX_COUNT).map(|count| count.max(1))
 }

@@ -11,6 +11,7 @@ use crate::sim::Micros;
 use super::REGION_ROUND_TRIP;
 use super::calls::Design;
 use super::guesses::Kind;
+use super::routes::Routing;
 
 /// The rate of the palette's clients, in requests per second.
 const MAX_RATE: f64 = 100.0;
@@ -21,12 +22,15 @@ const WRITE_FRACTION: f64 = 0.1;
 const ROUND_TRIP: Micros = Micros::ms(10);
 
 /// Returns the requests per second of each client node.
-pub fn sustainable_rate(design: &Design) -> f64 {
+pub fn sustainable_rate(design: &Design, routing: &Routing) -> f64 {
     let groups = &design.groups;
     let presets: Vec<_> = groups.iter().map(|group| new_group("", group.preset)).collect();
     let mean_service = |preset| path::get(preset, "service.exponential.mean").and_then(|mean| schema::read(mean).ok());
     let service_times: Vec<f64> = presets.iter().map(|preset| mean_service(preset).map_or(0.0, seconds)).collect();
-    let shares: Vec<f64> = design.calls.iter().map(|call| share(design, call.from, call.to)).collect();
+    let calls = design.calls.iter().enumerate();
+    let shares: Vec<f64> = calls
+        .map(|(index, call)| routing.fraction(design, index).unwrap_or_else(|| share(design, call.from, call.to)))
+        .collect();
 
     // The requests that reach each group for a rate of 1, and its response time. The calls have no cycle, so both settle.
     let mut arrivals = vec![0.0; groups.len()];

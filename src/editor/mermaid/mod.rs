@@ -4,38 +4,50 @@
 //! source    finds the flowchart in a file or in Markdown
 //! syntax    parses it into nodes, edges and subgraphs
 //! guesses   infers each node's kind and replicas, and which subgraphs are regions
+//! arrows    reads the labels and strokes of the edges
 //! calls     turns the edges into calls that the simulator allows, and notes every change
+//! routes    derives the request types, and which calls carry them
 //! load      chooses a request rate that the design can serve
 //! ```
 //!
 //! Mermaid's own parser is JavaScript, so the command line could not share it.
 
+mod arrows;
 mod calls;
 mod error;
 mod export;
 mod flowchart;
 mod guesses;
 mod load;
+mod notes;
+mod routes;
 mod source;
 mod syntax;
 #[cfg(test)]
 mod tests;
+mod words;
 
 use std::rc::Rc;
 
 use crate::scenario::input::Input;
 use crate::scenario::schema::Schema;
 use crate::scenario::{Document, Problem, RecordingOptions, Tree};
+use crate::sim::CompactSort;
 
 use super::design::{DEFAULT_CHARTS, add_call, group_index, new_group, parse, text};
 use super::path;
+use super::references::link_index;
 use super::regions::{LOCAL_ROUND_TRIP, REGION_ROUND_TRIP};
-use calls::{Design, Note};
+use super::start::empty_design;
+pub(crate) use arrows::Mode;
+use calls::Design;
 pub(crate) use error::DiagramError;
 use error::ErrorKind;
 pub(crate) use export::to_mermaid;
 use flowchart::Flowchart;
 pub(crate) use guesses::{Guesses, Kind};
+use notes::{Note, NoteKind};
+use routes::Routing;
 
 const MAX_TITLE_CHARS: usize = 80;
 
@@ -46,6 +58,8 @@ pub(crate) struct Diagram {
     pub guesses: Guesses,
     /// Where the architecture differs from the flowchart.
     notes: Vec<Note>,
+    /// The edges whose label or stroke may make their call optional or asynchronous, each with its ends.
+    pub uncertain_arrows: Vec<(usize, String)>,
     pub document: Rc<Document>,
 }
 
@@ -69,34 +83,51 @@ impl Diagram {
         Diagram::build(self.flowchart.clone(), guesses)
     }
 
-    /// Returns the notes as warnings, each at its line.
+    /// Returns the notes as warnings, each at its line, the riskiest first.
     pub fn warnings(&self) -> Vec<Problem> {
-        self.notes
+        let mut notes: Vec<&Note> = self.notes.iter().collect();
+        notes.compact_sort_by_key(|note| note.kind.rank());
+        notes
             .iter()
             .map(|note| Problem::of(note.kind.problem_kind(), tr!("line {}", note.line), note.kind.to_string()))
             .collect()
     }
 
     fn build(flowchart: Rc<Flowchart>, guesses: Guesses) -> Result<Diagram, DiagramError> {
-        let design = Design::new(&flowchart, &guesses);
+        let mut design = Design::new(&flowchart, &guesses);
         let error = |kind| DiagramError { line: flowchart.first_line, kind };
         if design.calls.is_empty() {
             return Err(error(ErrorKind::NoCalls));
         }
-        let document = Document::from_json(&to_tree(&flowchart, &guesses, &design).json())
+        let routing = Routing::new(&mut design);
+        for (index, group) in design.groups.iter().enumerate().filter(|(_, group)| group.kind == Kind::Clients) {
+            let mix = Some(routing.mix(index)).filter(|mix| !mix.is_empty());
+            design
+                .notes
+                .extend(mix.map(|mix| Note { line: group.line, kind: NoteKind::Mix(group.title.clone(), mix) }));
+        }
+        design.notes.compact_sort_by_key(|note| note.line);
+        let uncertain = design.calls.iter().filter(|call| design.has_mode(call)).filter_map(|call| {
+            let edge = call
+                .source
+                .filter(|edge| flowchart.edges[*edge].is_dotted || !flowchart.edges[*edge].label.is_empty())?;
+            Some((edge, format!("{} → {}", design.groups[call.from].title, design.groups[call.to].title)))
+        });
+        let uncertain_arrows = uncertain.collect();
+        let document = Document::from_json(&to_tree(&flowchart, &guesses, &design, &routing).json())
             .map_err(|mut problems| error(ErrorKind::Invalid(problems.swap_remove(0))))?;
-        Ok(Diagram { flowchart, guesses, notes: design.notes, document: Rc::new(document) })
+        Ok(Diagram { flowchart, guesses, notes: design.notes, uncertain_arrows, document: Rc::new(document) })
     }
 }
 
 /// Returns the document that drawing the design from the palette would give.
-fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
+fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design, routing: &Routing) -> Tree {
     let title = |text: &str| Tree::Text(text.chars().take(MAX_TITLE_CHARS).collect());
-    let mut tree = parse(r#"{"name":"my-design","title":"My architecture"}"#);
+    let mut tree = parse(&empty_design());
     if !flowchart.title.is_empty() {
         path::set(&mut tree, "title", title(&flowchart.title));
     }
-    let rate = load::sustainable_rate(design);
+    let rate = load::sustainable_rate(design, routing);
     // As in the editor, clients come first.
     let (clients, others): (Vec<_>, Vec<_>) = design.used_groups().partition(|group| group.kind == Kind::Clients);
     for group in clients.into_iter().chain(others) {
@@ -124,14 +155,53 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
         ];
         path::push(&mut tree, "regions", Tree::Fields(fields));
     }
-    for call in &design.calls {
-        add_call(&mut tree, &design.groups[call.from].name, &design.groups[call.to].name);
+    for call in 0..design.calls.len() {
+        write_call(&mut tree, design, routing, call);
     }
-    for group in (0..design.groups.len()).filter(|group| design.balances_across_regions(*group)) {
-        if let Some(index) = group_index(&tree, &design.groups[group].name) {
+    for group in 0..design.groups.len() {
+        let Some(index) = group_index(&tree, &design.groups[group].name) else { continue };
+        if design.balances_across_regions(group) {
             path::set(&mut tree, &format!("groups[{index}].config.choice"), text("nearest"));
+        }
+        let mix = routing.mix(group);
+        if design.groups[group].kind == Kind::Clients && !mix.is_empty() {
+            path::set(&mut tree, &format!("groups[{index}].config.mix"), text(&mix));
         }
     }
     path::set(&mut tree, "vitals", parse(DEFAULT_CHARTS));
     tree
+}
+
+fn write_call(tree: &mut Tree, design: &Design, routing: &Routing, index: usize) {
+    let (call, route) = (&design.calls[index], &routing.routes[index]);
+    let (from, to) = (&design.groups[call.from], &design.groups[call.to]);
+    add_call(tree, &from.name, &to.name);
+    let Some(link) = link_index(tree, &from.name, &to.name) else { return };
+    let mut set = |setting: &str, value: Tree| path::set(tree, &format!("links[{link}].call.{setting}"), value);
+    let has_settings = matches!(from.kind, Kind::Service | Kind::Worker | Kind::External);
+    if !route.types.is_empty() {
+        let names: Vec<&str> = route.types.iter().map(|request_type| &*routing.types[*request_type].name).collect();
+        set("types", text(&names.join(", ")));
+    }
+    if let Some(share) = route.share.filter(|_| has_settings || from.kind.has_routes()) {
+        set("share", share.to_tree());
+    }
+    if has_settings && to.kind == Kind::Queue && (!route.types.is_empty() || route.share.is_some()) {
+        set("requests", text("all"));
+    }
+    if !design.has_mode(call) {
+        return;
+    }
+    let has_cache = design.callees(call.from).any(|callee| design.groups[callee].kind == Kind::Cache);
+    match (call.arrow.reads, call.arrow.writes) {
+        (false, true) => set("requests", text("writes")),
+        // A worker's calls count as writes, and a cache answers most reads.
+        (true, false) if from.kind != Kind::Worker && !has_cache => set("requests", text("reads")),
+        _ => {}
+    }
+    match call.arrow.mode {
+        Mode::Required => {}
+        Mode::Optional => set("optional", Tree::Flag(true)),
+        Mode::Asynchronous => set("asynchronous", Tree::Flag(true)),
+    }
 }

@@ -7,7 +7,6 @@ use crate::model::Record;
 use crate::scenario::{Run, Sink};
 use crate::sim::{NodeId, RecordKind, Time};
 
-use super::calls::NoteKind;
 use super::*;
 
 const SHOP: &str = r#"%%{init: {"theme": "dark"}}%%
@@ -15,7 +14,7 @@ flowchart LR
     C((Shoppers)) -->|TLS| N[nginx]
     N ---> S["Cart API<br/>x3"]:::blue
     S --> R[(Redis)] & P[(Postgres)]
-    S -. checkout .-> Q[[SQS]] --> W[Receipt worker] --> M{{Mailgun}}
+    S -. publish .-> Q[[SQS]] --> W[Receipt worker] --> M{{Mailgun}}
     classDef blue fill:#eef,stroke:#33a;
     click S "https://example.org/cart"
 "#;
@@ -121,7 +120,8 @@ fn a_markdown_file_gives_regions_replicas_and_clients() {
     let database = document.groups.last().expect("a group");
     assert_eq!((database.count, database.zones.join(" ")), (2, "us-east eu-west".to_owned()));
     let added = NoteKind::AddedClients("Global load balancer".to_owned());
-    assert_eq!(notes(&diagram), [(9, added), (18, pair(NoteKind::Replica, "Standby", "Primary DB"))]);
+    let pool = NoteKind::Pool("Global load balancer".to_owned());
+    assert_eq!(notes(&diagram), [(9, added), (9, pool), (18, pair(NoteKind::Replica, "Standby", "Primary DB"))]);
     assert_eq!(read(&REGIONS.replace('\n', "\r\n")).document, *document);
 }
 
@@ -134,12 +134,88 @@ fn arrows_that_are_not_calls_are_named_with_their_lines() {
     assert_eq!(calls(&diagram.document), "browser>gateway gateway>auth gateway>a a>b b>c c>mysql b>mysql");
     let expected = [
         (2, pair(NoteKind::Reply, "Gateway", "Browser")),
+        (2, NoteKind::Mix("Browser".to_owned(), "auth, app".to_owned())),
         (4, pair(NoteKind::Directed, "Gateway", "Auth")),
         (5, pair(NoteKind::Cycle, "C", "A")),
         (6, pair(NoteKind::Directed, "C", "MySQL")),
         (7, pair(NoteKind::Reversed, "MySQL", "B")),
     ];
     assert_eq!(notes(&diagram), expected);
+}
+
+/// Returns the value of a setting on each arrow that has it.
+fn arrow_settings(document: &Document, setting: &str) -> String {
+    let value =
+        |link: &crate::scenario::LinkRule| Some(format!("{}={}", link.between.1, link.call.as_ref()?.get(setting)?));
+    document.links.iter().filter_map(value).collect::<Vec<_>>().join("; ")
+}
+
+#[test]
+fn labels_and_dots_become_settings_of_the_calls() {
+    let diagram = flowchart(
+        "users --> api\napi -->|optional| ads\napi -.-> audit\napi -->|5% of calls| fraud\napi -->|writes| db\n\
+         api -->|gRPC :9090| stock\napi -->|when it rains| umbrellas",
+    );
+    let settings =
+        ["optional", "asynchronous", "share", "requests"].map(|name| arrow_settings(&diagram.document, name));
+    assert_eq!(settings, ["ads=true", "audit=true", "fraud=0.05", "db=writes"]);
+    let unknown = NoteKind::UnknownLabel("api".to_owned(), "umbrellas".to_owned(), "when it rains".to_owned());
+    let expected =
+        [(3, pair(NoteKind::Optional, "api", "ads")), (4, pair(NoteKind::Asynchronous, "api", "audit")), (8, unknown)];
+    assert_eq!(notes(&diagram), expected);
+
+    let mut guesses = diagram.guesses.clone();
+    guesses.arrows[diagram.uncertain_arrows[1].0].mode = Mode::Required;
+    assert_eq!(arrow_settings(&diagram.with_guesses(guesses).expect("valid").document, "asynchronous"), "");
+}
+
+#[test]
+fn different_services_are_routed_and_replicas_are_pooled() {
+    for (statements, types, shares) in [
+        ("lb --> web1 & web2", "", ""),
+        ("lb --> web1 & web2 & admin", "web1=web; web2=web; admin=admin", ""),
+        ("lb -->|/api/v1/orders/*| a1\nlb -->|/*| site", "a1=orders; site=site", ""),
+        ("lb -->|90%| shop\nlb -->|10% of traffic| beta", "", "shop=0.9; beta=0.1"),
+        (
+            "lb --> api & admin\napi -->|GET /a| db\napi -->|POST /a| pay",
+            "api=a, a-write; admin=admin; db=a; pay=a-write",
+            "",
+        ),
+        ("lb --> kafka --> worker --> proxy --> left & right", "", "left=0.5; right=0.5"),
+    ] {
+        let document = flowchart(&format!("users --> lb\n{statements}")).document;
+        assert_eq!(
+            [arrow_settings(&document, "types"), arrow_settings(&document, "share")],
+            [types, shares],
+            "{statements}"
+        );
+        assert_eq!(document.warnings(), [], "{statements}");
+    }
+}
+
+#[test]
+fn control_and_monitoring_carry_no_requests_and_a_chain_stays_a_chain() {
+    for (statements, expected) in [
+        ("Shoppers --> DNS --> CDN --> lb --> g[Auto Scaling group] --> web", "shoppers>cdn cdn>lb lb>web"),
+        ("g[Load Generator] --> api --> s[Redis Sentinel] --> Redis", "load-generator>api api>redis"),
+        ("users --> api --> p[(PgBouncer)] --> Postgres", "users>api api>pgbouncer pgbouncer>postgres"),
+        ("users --> api --> Kafka --> ZooKeeper & billing", "users>api api>kafka kafka>billing"),
+        ("users --> api --> c[OTel Collector] --> Jaeger & s[(OpenSearch)]", "users>api"),
+    ] {
+        assert_eq!(calls(&flowchart(statements).document), expected);
+    }
+}
+
+#[test]
+fn names_and_counts_are_those_of_the_diagram() {
+    let diagram = flowchart(
+        "users --> a[\"API x30\"] --> b[\"Auth (x509)\"] --> c[\"Cart :8080\"] --> d[\"Ledger DB x20\"]\n\
+         a --> p[Postgres<br>primary] --> r[Postgres<br>replica]",
+    );
+    let groups: Vec<_> = diagram.document.groups.iter().map(|group| (&*group.name, group.count)).collect();
+    assert_eq!(groups, [("users", 1), ("api", 30), ("auth", 1), ("cart", 1), ("ledger-db", 16), ("postgres", 2)]);
+    let replica = pair(NoteKind::Replica, "Postgres replica", "Postgres primary");
+    assert_eq!(notes(&diagram), [(2, NoteKind::FewerReplicas("Ledger DB x20".to_owned(), 16)), (3, replica)]);
 }
 
 #[test]
@@ -292,9 +368,9 @@ proptest! {
     #[test]
     fn any_small_flowchart_becomes_a_valid_architecture(
         kinds in prop::collection::vec(0..PALETTE.len(), 7),
-        edges in prop::collection::vec((0_usize..7, 0_usize..4, 0_usize..7), 1..14),
+        edges in prop::collection::vec((0_usize..7, 0_usize..8, 0_usize..7), 1..14),
     ) {
-        let arrow = |index: usize| ["-->", "-->", "---", "<-->"][index];
+        let arrow = |index: usize| ["-->", "-->", "---", "<-->", "-->|GET /a|", "-->|POST /b|", "-->|30%|", "-.->"][index];
         let node = |index: usize| format!("n{index}:::{}", PALETTE[kinds[index]].kind);
         let lines = edges.iter().map(|(from, heads, to)| format!("{} {} {}", node(*from), arrow(*heads), node(*to)));
         let text = format!("graph LR\n{}", lines.collect::<Vec<_>>().join("\n"));

@@ -6,7 +6,7 @@ use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use crate::editor::EditCommand;
-use crate::editor::mermaid::{Diagram, Guesses, Kind};
+use crate::editor::mermaid::{Diagram, Guesses, Kind, Mode};
 use crate::player::{Action, Severity};
 use crate::scenario::schema;
 use crate::ui::components::widgets::{Button, Select, options};
@@ -62,20 +62,28 @@ pub fn ImportGuesses() -> Html {
             </label>
         }
     };
-    let kinds = Kind::ALL.map(|kind| kind.preset().title);
-    let set_kind: Correction = |guesses, node, kind| guesses.nodes[node].kind = Kind::ALL[kind];
+    let kinds: Vec<_> = Kind::ALL.iter().map(|kind| kind.preset().title).chain(["No user requests"]).collect();
+    let set_kind: Correction = |guesses, node, choice| {
+        let node = &mut guesses.nodes[node];
+        node.is_passive = choice == Kind::ALL.len();
+        node.kind = Kind::ALL.get(choice).copied().unwrap_or(node.kind);
+    };
+    let set_mode: Correction = |guesses, edge, mode| guesses.arrows[edge].mode = Mode::ALL[mode];
     let set_region: Correction = |guesses, subgraph, choice| guesses.subgraphs[subgraph].is_region = choice == 1;
 
     html! {
         <details class="guesses" open=true>
             <summary>{ lang.text("Guessed from your flowchart") }</summary>
+            <ul>for warning in diagram.warnings() { <li>{ lang.text(&warning.to_string()) }</li> }</ul>
+            for (edge, ends) in diagram.uncertain_arrows.iter() {
+                { row(ends, &Mode::TITLES, diagram.guesses.arrows[*edge].mode as usize, *edge, set_mode) }
+            }
             for (index, node) in diagram.guesses.nodes.iter().enumerate() {
-                { row(&node.title, &kinds, node.kind as usize, index, set_kind) }
+                { row(&node.title, &kinds, if node.is_passive { Kind::ALL.len() } else { node.kind as usize }, index, set_kind) }
             }
             for (index, subgraph) in diagram.guesses.subgraphs.iter().enumerate() {
                 { row(&subgraph.title, &["Not a region", "Region"], subgraph.is_region.into(), index, set_region) }
             }
-            <ul>for warning in diagram.warnings() { <li>{ lang.text(&warning.to_string()) }</li> }</ul>
         </details>
     }
 }

@@ -1,0 +1,103 @@
+//! What an import has guessed, changed or not understood.
+
+use std::fmt;
+
+use crate::scenario::ProblemKind;
+
+/// A way in which the architecture differs from the flowchart.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Note {
+    pub line: usize,
+    pub kind: NoteKind,
+}
+
+/// The texts are titles: the two ends of an arrow as drawn, or one node.
+#[derive(Clone, Debug, PartialEq)]
+pub enum NoteKind {
+    Reply(String, String),
+    Cycle(String, String),
+    Impossible(String, String, &'static str),
+    Reversed(String, String),
+    /// The caller and the callee that were chosen for a line with two heads or none.
+    Directed(String, String),
+    /// The replica and its primary.
+    Replica(String, String),
+    AddedWorker(String),
+    AddedQueue(String),
+    AddedClients(String),
+    Idle(String),
+    Unconnected(String),
+    Passive(String),
+    /// The caller, the callee and the label.
+    UnknownLabel(String, String, String),
+    Optional(String, String),
+    Asynchronous(String, String),
+    /// The clients and their mix.
+    Mix(String, String),
+    EqualShares(String),
+    Pool(String),
+    /// With the replicas that it got.
+    FewerReplicas(String, u32),
+}
+
+impl NoteKind {
+    /// Returns 0 for the guesses that change the results most if they are wrong.
+    pub(super) fn rank(&self) -> u8 {
+        match self {
+            // These can hide a failure.
+            Self::Pool(_) | Self::Optional(..) | Self::Asynchronous(..) | Self::Cycle(..) | Self::Impossible(..) => 0,
+            Self::UnknownLabel(..) | Self::Idle(_) | Self::Mix(..) | Self::EqualShares(_) | Self::FewerReplicas(..) => {
+                1
+            }
+            Self::Reply(..) | Self::Passive(_) | Self::Unconnected(_) => 3,
+            _ => 2,
+        }
+    }
+
+    pub(super) fn problem_kind(&self) -> ProblemKind {
+        match self {
+            Self::Reply(..) | Self::Cycle(..) | Self::Impossible(..) | Self::UnknownLabel(..) | Self::Passive(_) => {
+                ProblemKind::Skipped
+            }
+            Self::Reversed(..)
+            | Self::Directed(..)
+            | Self::Replica(..)
+            | Self::AddedWorker(_)
+            | Self::AddedQueue(_)
+            | Self::AddedClients(_)
+            | Self::Optional(..)
+            | Self::Asynchronous(..)
+            | Self::Mix(..)
+            | Self::EqualShares(_)
+            | Self::Pool(_)
+            | Self::FewerReplicas(..) => ProblemKind::Adjusted,
+            Self::Idle(_) | Self::Unconnected(_) => ProblemKind::IdleComponent,
+        }
+    }
+}
+
+impl fmt::Display for NoteKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&match self {
+            Self::Reply(from, to) => tr!("{from} → {to} was dropped, because every call already has a reply"),
+            Self::Cycle(from, to) => tr!("{from} → {to} was dropped, because the calls would form a cycle"),
+            Self::Impossible(from, to, reason) => tr!("{from} → {to} was dropped: {reason}"),
+            Self::Reversed(from, to) => tr!("{from} → {to} was turned around"),
+            Self::Directed(from, to) => tr!("the line has no single direction, and became {from} → {to}"),
+            Self::Replica(replica, primary) => tr!("{replica} became a read replica of {primary}"),
+            Self::AddedWorker(queue) => tr!("a worker was added to take the jobs of {queue}"),
+            Self::AddedQueue(worker) => tr!("a queue was added in front of {worker}"),
+            Self::AddedClients(entry) => tr!("clients were added in front of {entry}"),
+            Self::Idle(title) => tr!("nothing calls {title}, so it is idle"),
+            Self::Unconnected(title) => tr!("{title} was left out, because it has no call"),
+            Self::Passive(title) => tr!("{title} was left out, because it carries no user requests"),
+            Self::UnknownLabel(from, to, label) => tr!("the label “{label}” on {from} → {to} was not understood"),
+            Self::Optional(from, to) => tr!("{from} → {to} is optional, so its failure fails no request"),
+            Self::Asynchronous(from, to) => tr!("{from} → {to} is asynchronous, so no request waits for it"),
+            Self::Mix(clients, mix) => tr!("the request types of {clients} were guessed: {mix}"),
+            Self::EqualShares(proxy) => tr!("{proxy} sends an equal share of its requests to each service"),
+            Self::Pool(proxy) => tr!("the callees of {proxy} were taken for replicas of one service"),
+            Self::FewerReplicas(title, count) => tr!("{title} has only {count} replicas, which is the limit"),
+        })
+    }
+}

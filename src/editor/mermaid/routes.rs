@@ -1,0 +1,206 @@
+//! Derives the request types of a design, and the types and the share that each call carries.
+//!
+//! A type is named after a path on an arrow, or else after a service behind a proxy. A type that is found further down
+//! replaces the type of the arrows that lead to it. Where types cannot separate a proxy's services, shares do.
+
+use crate::common::calls::service_name;
+use crate::common::request_type::MAX_TYPES;
+
+use super::arrows::Endpoint;
+use super::calls::Design;
+use super::guesses::Kind;
+use super::notes::NoteKind;
+
+/// A type of reads is this many times as frequent as a type of writes.
+const READS_PER_WRITE: f64 = 4.0;
+
+/// Indices into [`Routing::types`]. `None` stands for the requests without a type, such as a worker's.
+type Arrivals = Vec<Option<usize>>;
+
+#[derive(Clone, Default)]
+pub struct Route {
+    /// Empty for all types.
+    pub types: Vec<usize>,
+    pub share: Option<f64>,
+}
+
+#[derive(Default)]
+pub struct Routing {
+    pub types: Vec<Endpoint>,
+    /// One for each call.
+    pub routes: Vec<Route>,
+    /// The types that reach each group.
+    arrivals: Vec<Arrivals>,
+}
+
+impl Routing {
+    /// Also notes what it has guessed.
+    pub fn new(design: &mut Design) -> Routing {
+        let routes = design.calls.iter().map(|call| Route { types: Vec::new(), share: call.arrow.share }).collect();
+        let mut routing = Routing { types: Vec::new(), routes, arrivals: vec![Vec::new(); design.groups.len()] };
+        let order = design.callers_first();
+        let mut found: Vec<Vec<usize>> = vec![Vec::new(); design.groups.len()];
+        for group in order.iter().rev().copied().filter(|group| design.groups[*group].kind != Kind::Queue) {
+            found[group] = routing.assign_types(design, group, &found);
+        }
+        for group in order {
+            if design.groups[group].kind == Kind::Clients {
+                let types = Some(&found[group]).filter(|types| (2..=MAX_TYPES).contains(&types.len()));
+                routing.arrivals[group] = types.map_or(vec![None], |types| types.iter().copied().map(Some).collect());
+            }
+            routing.settle(design, group);
+        }
+        routing
+    }
+
+    /// Gives types to a group's calls. Returns the types that differ at the group or after it.
+    fn assign_types(&mut self, design: &Design, group: usize, found: &[Vec<usize>]) -> Vec<usize> {
+        let calls = design.calls_of(group);
+        let is_router = design.groups[group].kind.has_routes();
+        let has_shares = calls.iter().any(|call| self.routes[*call].share.is_some());
+        let labeled = calls.iter().filter(|call| !design.calls[**call].arrow.endpoints.is_empty()).count();
+        // The paths that an inner service calls are steps of one request.
+        let is_inner =
+            design.callers(group).any(|caller| matches!(design.groups[caller].kind, Kind::Service | Kind::Worker));
+        let splits = match design.groups[group].kind {
+            _ if is_router => !has_shares && calls.len() > 1 && (labeled > 0 || has_different_services(design, group)),
+            Kind::Service => labeled > 1 && !is_inner,
+            _ => false,
+        };
+        let mut all = Vec::new();
+        for index in calls {
+            let (call, mut types) = (&design.calls[index], found[design.calls[index].to].clone());
+            let is_restricted = splits && (is_router || !call.arrow.endpoints.is_empty());
+            if is_restricted && types.is_empty() {
+                let by_access = (call.arrow.reads != call.arrow.writes).then_some(call.arrow.writes);
+                let by_service = [Endpoint { name: service_of(design, call.to), is_write: by_access }];
+                let endpoints = if call.arrow.endpoints.is_empty() { &by_service[..] } else { &call.arrow.endpoints };
+                endpoints.iter().for_each(|endpoint| add(&mut types, self.intern(endpoint)));
+            }
+            types.iter().for_each(|request_type| add(&mut all, *request_type));
+            if is_restricted {
+                self.routes[index].types = types;
+            }
+        }
+        all
+    }
+
+    fn intern(&mut self, endpoint: &Endpoint) -> usize {
+        let mut endpoint = endpoint.clone();
+        // `GET /orders` and `POST /orders` are two types.
+        let is_taken = self.types.iter().any(|known| known.name == endpoint.name && *known != endpoint);
+        if is_taken || matches!(&*endpoint.name, "read" | "write") {
+            endpoint.name += endpoint.is_write.map_or("-any", |is_write| if is_write { "-write" } else { "-read" });
+        }
+        self.types.iter().position(|known| known.name == endpoint.name).unwrap_or_else(|| {
+            self.types.push(endpoint);
+            self.types.len() - 1
+        })
+    }
+
+    /// Makes a group's routes fit the types that reach it, and passes those on.
+    fn settle(&mut self, design: &mut Design, group: usize) {
+        let (calls, arrivals) = (design.calls_of(group), self.arrivals[group].clone());
+        for call in &calls {
+            self.routes[*call].types.retain(|request_type| arrivals.contains(&Some(*request_type)));
+        }
+        if design.groups[group].kind.has_routes() {
+            self.settle_router(design, group, &calls);
+        }
+        for call in calls {
+            let is_job = design.groups[group].kind == Kind::Queue;
+            for arrival in arrivals.iter().filter(|arrival| self.routes[call].carries(**arrival)) {
+                add(&mut self.arrivals[design.calls[call].to], arrival.filter(|_| !is_job));
+            }
+        }
+    }
+
+    fn settle_router(&mut self, design: &mut Design, group: usize, calls: &[usize]) {
+        let carrying = |arrival: &Option<usize>| -> Vec<usize> {
+            let is_named = |call: &usize| arrival.is_some_and(|arrival| self.routes[*call].types.contains(&arrival));
+            calls.iter().copied().filter(is_named).collect()
+        };
+        let service = |call: &usize| service_of(design, design.calls[*call].to);
+        let carriers: Vec<Vec<usize>> = self.arrivals[group].iter().map(carrying).collect();
+        let is_complete = carriers.iter().all(|calls| !calls.is_empty())
+            && calls.iter().all(|call| !self.routes[*call].types.is_empty());
+        let is_pooled = carriers.iter().any(|calls| calls.iter().any(|call| service(call) != service(&calls[0])));
+        if !is_complete {
+            calls.iter().for_each(|call| self.routes[*call].types.clear());
+        }
+        let has_shares = calls.iter().any(|call| self.routes[*call].share.is_some());
+        let (line, title) = (design.groups[group].line, design.groups[group].title.clone());
+        if !has_shares && has_different_services(design, group) && (!is_complete || is_pooled) {
+            let share = libm::round(1e3 / calls.len() as f64) / 1e3;
+            calls.iter().for_each(|call| self.routes[*call].share = Some(share));
+            design.note(line, NoteKind::EqualShares(title));
+        } else if !has_shares && !is_complete && calls.len() > 1 {
+            design.note(line, NoteKind::Pool(title));
+        }
+    }
+
+    fn weight(&self, arrival: Option<usize>) -> f64 {
+        if arrival.is_some_and(|arrival| self.types[arrival].is_write == Some(true)) { 1.0 } else { READS_PER_WRITE }
+    }
+
+    /// Returns the `mix` setting of a group of clients.
+    pub fn mix(&self, clients: usize) -> String {
+        let arrivals = &self.arrivals[clients];
+        let total: f64 = arrivals.iter().map(|arrival| self.weight(*arrival)).sum();
+        let has_writes = arrivals.iter().flatten().any(|arrival| self.types[*arrival].is_write != Some(false));
+        let entry = |arrival: &usize| match &self.types[*arrival] {
+            Endpoint { name, is_write: Some(true) } if total > arrivals.len() as f64 => {
+                format!("{name} {}% write", libm::floor(100.0 / total).max(1.0))
+            }
+            Endpoint { name, is_write: Some(true) } => format!("{name} write"),
+            // The calls for writes need some traffic, too.
+            Endpoint { name, is_write: Some(false) } if has_writes => format!("{name} read"),
+            Endpoint { name, .. } => name.clone(),
+        };
+        arrivals.iter().flatten().map(entry).collect::<Vec<_>>().join(", ")
+    }
+
+    /// Returns the fraction of its caller's requests that makes a call, if types or shares decide that.
+    pub fn fraction(&self, design: &Design, call: usize) -> Option<f64> {
+        let from = design.calls[call].from;
+        let is_router = design.groups[from].kind.has_routes();
+        let rivals = if is_router { design.calls_of(from) } else { vec![call] };
+        if rivals.iter().all(|rival| self.routes[*rival].types.is_empty() && self.routes[*rival].share.is_none()) {
+            return None;
+        }
+        let share = |call: &usize| self.routes[*call].share.unwrap_or(1.0);
+        let (mut carried, mut total) = (0.0, 0.0);
+        for arrival in &self.arrivals[from] {
+            let shares: f64 = rivals.iter().filter(|rival| self.routes[**rival].carries(*arrival)).map(share).sum();
+            if self.routes[call].carries(*arrival) && shares > 0.0 {
+                carried += self.weight(*arrival) * share(&call) / if is_router { shares } else { 1.0 };
+            }
+            total += self.weight(*arrival);
+        }
+        Some(carried / f64::max(total, 1.0))
+    }
+}
+
+impl Route {
+    fn carries(&self, arrival: Option<usize>) -> bool {
+        self.types.is_empty() || arrival.is_some_and(|arrival| self.types.contains(&arrival))
+    }
+}
+
+fn add<T: PartialEq>(set: &mut Vec<T>, item: T) {
+    set.extend((!set.contains(&item)).then_some(item));
+}
+
+/// Returns the name that a group shares with its copies.
+fn service_of(design: &Design, group: usize) -> String {
+    Some(service_name(&design.groups[group].name)).filter(|name| !name.is_empty()).unwrap_or_else(|| "app".to_owned())
+}
+
+/// Returns whether a group's callees are more than copies of one service, such as one in each region.
+fn has_different_services(design: &Design, group: usize) -> bool {
+    let callees: Vec<usize> = design.callees(group).collect();
+    let shares_region = |a: &usize, b: &usize| design.groups[*a].regions == design.groups[*b].regions;
+    callees
+        .iter()
+        .any(|a| callees.iter().any(|b| shares_region(a, b) && service_of(design, *a) != service_of(design, *b)))
+}

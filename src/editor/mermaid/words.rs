@@ -1,0 +1,74 @@
+//! Looks for the words of a label in lists, and makes names from labels.
+
+/// The maximum length of a name that is made from a label.
+const MAX_NAME_CHARS: usize = 24;
+/// Products whose capitals do not start words.
+const ONE_WORD: &str = "postgresql mysql mariadb sqlite mssql mongodb dynamodb cockroachdb elasticsearch opensearch \
+                        clickhouse influxdb rabbitmq activemq rocketmq bullmq pubsub eventbridge haproxy cloudfront \
+                        elasticache minio paypal sendgrid openai zookeeper pgbouncer proxysql opentelemetry otel \
+                        cloudwatch configmap argocd github grpc graphql websocket otlp ios iphone saas";
+
+/// Splits a text into lowercase words, also at the capitals of `camelCase`.
+pub fn words(text: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    for token in text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|token| !token.is_empty()) {
+        let is_one_word = is_listed(ONE_WORD, &token.to_ascii_lowercase());
+        let bytes = token.as_bytes();
+        let starts_word = |index: &usize| {
+            let follows_acronym =
+                bytes.get(index + 1).is_some_and(u8::is_ascii_lowercase) && &token[index + 1..] != "s";
+            !is_one_word
+                && bytes[*index].is_ascii_uppercase()
+                && (bytes[index - 1].is_ascii_lowercase() || follows_acronym)
+        };
+        let mut start = 0;
+        for end in (2..token.len()).filter(starts_word).chain([token.len()]) {
+            words.push(token[start..end].to_ascii_lowercase());
+            start = end;
+        }
+    }
+    words
+}
+
+/// Returns whether a text has one of the entries of a list. One that is not ASCII may be anywhere in the text.
+pub fn has_word(text: &str, list: &str) -> bool {
+    let lowercase = text.to_lowercase();
+    words(text).iter().any(|word| is_listed(list, word))
+        || list.split(' ').any(|listed| !listed.is_ascii() && lowercase.contains(listed))
+}
+
+/// Returns whether a list has a word, in the singular or without its number.
+pub fn is_listed(list: &str, word: &str) -> bool {
+    let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
+    list.split(' ').any(|listed| listed == word || listed == stem || Some(listed) == stem.strip_suffix('s'))
+}
+
+/// Returns the name for a label, without its port, its count and what it has in parentheses.
+pub fn slug(text: &str) -> String {
+    let mut name = String::new();
+    let text = text.split(['(', '×']).next().unwrap_or_default();
+    let is_port = |(index, _): &(usize, &str)| text[index + 1..].starts_with(|c: char| c.is_ascii_digit());
+    for word in words(&text[..text.match_indices(':').find(is_port).map_or(text.len(), |(index, _)| index)]) {
+        // A hyphen and a number would be the name of another group's node.
+        let is_number = word.starts_with(|c: char| c.is_ascii_digit());
+        let is_count = word.strip_prefix('x').is_some_and(|rest| rest.parse::<u32>().is_ok());
+        if !name.is_empty() && name.len() + word.len() >= MAX_NAME_CHARS {
+            break;
+        } else if !(is_count || is_number && name.is_empty()) {
+            name.extend([if name.is_empty() || is_number { "" } else { "-" }, &word]);
+        }
+    }
+    name.truncate(MAX_NAME_CHARS);
+    name
+}
+
+/// Makes a name from the first text that gives a new one, or else numbers the first. Adds it to `taken`.
+pub fn unique_name(texts: &[&str], taken: &mut Vec<String>) -> String {
+    let slugs: Vec<String> = texts.iter().map(|text| slug(text)).filter(|slug| !slug.is_empty()).collect();
+    let base = slugs.first().cloned().unwrap_or_default();
+    let is_variant = |slug: &String| slug.starts_with(&base);
+    let mut candidates = slugs.into_iter().filter(is_variant).chain((2..).map(|number| format!("{base}{number}")));
+    let name = candidates.find(|name| !taken.contains(name)).unwrap_or_default();
+    taken.push(name.clone());
+    name
+}
