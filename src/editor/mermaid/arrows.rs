@@ -47,6 +47,8 @@ pub struct ArrowGuess {
     pub endpoints: Vec<Endpoint>,
     pub reads: bool,
     pub writes: bool,
+    /// Whether its callee stands in for the other callees of a proxy.
+    pub is_fallback: bool,
     /// The label, if none of it was understood.
     pub unknown: Option<String>,
 }
@@ -59,7 +61,11 @@ impl ArrowGuess {
         let rest = rest.join(" ");
         let mode = match () {
             () if has_word(&rest, OPTIONAL_WORDS) => Mode::Optional,
-            () if has_word(&rest, ASYNCHRONOUS_WORDS) || edge.is_dotted && dots_matter => Mode::Asynchronous,
+            () if has_word(&rest, ASYNCHRONOUS_WORDS)
+                || edge.is_dotted && dots_matter && !has_word(&rest, "get read query") =>
+            {
+                Mode::Asynchronous
+            }
             () => Mode::Required,
         };
         let is_write = match (has_word(&rest, "get"), has_word(&rest, WRITE_METHODS)) {
@@ -73,7 +79,7 @@ impl ArrowGuess {
             Some(Endpoint { name: specific.or(segments.next())?, is_write })
         };
         let (reads, writes) = (has_word(&rest, READ_WORDS), has_word(&rest, WRITE_WORDS));
-        let share = share(&rest);
+        let (share, is_fallback) = (share(&rest), has_word(&rest, "fallback failover"));
         let is_plain = |word: &String| {
             word.starts_with(|c: char| c.is_ascii_digit())
                 || is_listed(PLAIN_WORDS, word)
@@ -88,7 +94,7 @@ impl ArrowGuess {
             || paths.iter().any(|path| path.len() > 1)
             || !has_other_script && words(&rest).iter().all(is_plain);
         let endpoints = paths.iter().filter_map(endpoint).collect();
-        ArrowGuess { mode, share, endpoints, reads, writes, unknown: (!is_understood).then_some(label) }
+        ArrowGuess { mode, share, endpoints, reads, writes, is_fallback, unknown: (!is_understood).then_some(label) }
     }
 
     /// Adds what another arrow between the same nodes says.

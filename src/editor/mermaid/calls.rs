@@ -8,7 +8,7 @@ use crate::sim::CompactSort;
 
 use super::arrows::{ArrowGuess, Mode};
 use super::flowchart::{Flowchart, Heads};
-use super::guesses::{Guesses, Kind};
+use super::guesses::{Guesses, Kind, are_different_products};
 use super::notes::{Note, NoteKind};
 use super::words::{has_word, is_listed, unique_name};
 
@@ -193,9 +193,11 @@ impl Design {
         let mut replicas = Vec::new();
         let is_replication = |groups: &[Group], edge: &Edge| {
             let ends = [&groups[edge.from], &groups[edge.to]];
-            let is_cache_copy =
-                ends.iter().all(|end| end.kind == Kind::Cache) && has_word(&ends[1].title, "replica slave standby");
-            edge.from != edge.to && (is_cache_copy || ends.iter().all(|end| end.kind == Kind::Database))
+            let is_copy = has_word(&ends[1].title, "replica slave standby secondary");
+            let is_likely = edge.heads != Heads::None && !are_different_products(&ends[0].title, &ends[1].title);
+            let are_both = |kind| ends.iter().all(|end| end.kind == kind);
+            edge.from != edge.to
+                && (are_both(Kind::Cache) && is_copy || are_both(Kind::Database) && (is_copy || is_likely))
         };
         while let Some(index) = edges.iter().position(|edge| is_replication(&self.groups, edge)) {
             let Edge { from: primary, to: replica, line, .. } = edges[index];
@@ -254,6 +256,7 @@ impl Design {
             (Kind::Worker, Kind::Queue) => !is_directed || !is_fed(from),
             (Kind::Queue, Kind::Worker) | (Kind::Clients, _) => false,
             (_, Kind::Clients) => !is_directed,
+            (Kind::Database, Kind::Database) => false,
             // Data flows out of a store, so the call goes the other way.
             (Kind::Database, _) | (Kind::Cache, Kind::Worker) => true,
             (Kind::Cache, Kind::Service) => depths[to] <= depths[from],

@@ -1,10 +1,11 @@
 //! Infers what a flowchart leaves unsaid: each node's kind, name and replicas, and which subgraphs are regions.
 
+use crate::common::calls::service_name;
 use crate::editor::{PALETTE, Preset};
 
 use super::arrows::{ArrowGuess, Mode};
 use super::flowchart::{Edge, Flowchart, Heads, Shape};
-use super::words::{has_word, is_listed, unique_name, words};
+use super::words::{has_word, is_listed, slug, unique_name, words};
 
 /// A larger number after an `x` is no count.
 const MAX_COUNT: u32 = 250;
@@ -64,11 +65,11 @@ impl Kind {
 const NOUNS: [(Kind, &str); 9] = [
     (
         Kind::Clients,
-        "client user customer browser visitor mobile phone iphone ios android internet device actor player shopper buyer guest employee crowd traffic k6 locust jmeter cliente usuario utilisateur 用户 客户端 浏览器 クライアント ユーザー пользовател клиент",
+        "client user customer browser visitor mobile phone iphone ios android internet device actor player shopper buyer guest employee crowd k6 locust jmeter cliente usuario utilisateur 用户 客户端 浏览器 クライアント ユーザー пользовател клиент",
     ),
     (
         Kind::Balancer,
-        "lb balancer loadbalancer proxy gateway gw ingress router cdn vip tunnel 负载均衡 网关 ロードバランサ",
+        "lb balancer loadbalancer proxy gateway gw ingress router routing cdn vip tunnel 负载均衡 网关 ロードバランサ",
     ),
     (Kind::Limiter, "limiter throttle throttler waf"),
     (
@@ -107,14 +108,14 @@ const PRODUCTS: [(Kind, &str); 7] = [
 const POOLERS: &str = "pgbouncer pgpool proxysql pgcat pooler";
 /// Boxes that say where a service is, or that group its instances. Requests go past them.
 const DIRECTORIES: &str = "dns route53 sentinel consul eureka discovery asg";
-/// Monitoring, deployment and coordination.
+/// Monitoring, deployment and coordination. A queue has its own dead letters.
 const PASSIVE_WORDS: &str = "prometheus grafana loki tempo jaeger zipkin kibana logstash fluentd fluent promtail alloy datadog \
                              sentry alertmanager cloudwatch otel opentelemetry telemetry monitoring monitor observability \
                              metric tracing exporter zookeeper etcd patroni autoscaler hpa configmap argo argocd jenkins \
-                             terraform velero flagd";
+                             terraform velero flagd dlq";
 /// Pairs of words that do the same.
 const DIRECTORY_PHRASES: [&str; 4] = ["scaling group", "autoscaling group", "target group", "service registry"];
-const PASSIVE_PHRASES: [&str; 1] = ["control plane"];
+const PASSIVE_PHRASES: [&str; 2] = ["control plane", "dead letter"];
 const CLIENT_PHRASES: [&str; 3] = ["load generator", "load tester", "load test"];
 const REGION_WORDS: &str = "region datacenter datacentre us usa eu uk ap apac emea asia europe america australia east west \
                             eastus westus westeurope northeurope virginia ohio oregon ireland frankfurt london tokyo \
@@ -123,7 +124,7 @@ const REPLICA_WORDS: &str = "replica instance pod node server worker consumer co
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeGuess {
-    /// The first line of its label, or all lines if another node has the same first line.
+    /// The first line of its label, or all lines if another node would have the same name.
     pub title: String,
     /// The name of its group.
     pub name: String,
@@ -159,17 +160,20 @@ impl Guesses {
         let roles: Vec<Kind> = by_text.iter().map(|kind| kind.role()).collect();
         let labels: Vec<&str> =
             flowchart.nodes.iter().map(|node| if node.label.is_empty() { &*node.id } else { &node.label }).collect();
+        let short_names: Vec<String> =
+            labels.iter().map(|label| slug(label.lines().next().unwrap_or_default())).collect();
         let nodes = flowchart.nodes.iter().zip(&labels).enumerate().map(|(index, (node, label))| {
             let (first_line, whole) = (label.lines().next().unwrap_or_default(), label.replace('\n', " "));
-            let is_ambiguous = labels.iter().filter(|other| other.lines().next() == Some(first_line)).count() > 1;
+            let is_ambiguous = short_names.iter().filter(|other| **other == short_names[index]).count() > 1;
             let title = if is_ambiguous { whole.clone() } else { first_line.to_owned() };
             let declared = declared_kind(&node.classes);
             let kind = declared.unwrap_or_else(|| match by_text[index] {
                 Kind::Log => Kind::Log,
+                Kind::Service if calls_only_copies(flowchart, index, &roles, &short_names) => Kind::Balancer,
                 _ => kind_by_arrows(flowchart, index, &roles),
             });
-            let distinct = whole.replace(['(', ')'], " ");
-            let name = unique_name(&[&title, &node.id, kind.preset().name, &distinct], &mut names);
+            let distinct = if is_ambiguous { title.replace(['(', ')'], " ") } else { title.clone() };
+            let name = unique_name(&[&distinct, &node.id, kind.preset().name], &mut names);
             let is_directory = has_word(first_line, DIRECTORIES) || has_phrase(first_line, &DIRECTORY_PHRASES);
             let has_callee = flowchart.edges.iter().any(|edge| edge.from == index);
             // A scaling group without an arrow to its instances stands for them.
@@ -231,6 +235,7 @@ fn kind_by_text(flowchart: &Flowchart, index: usize) -> Kind {
     let title = node.label.lines().next().unwrap_or(&node.id);
     match (by_words, node.shape) {
         _ if has_word(title, POOLERS) => Kind::Service,
+        _ if has_phrase(title, &["object stor", "blob stor"]) => Kind::External,
         _ if has_phrase(title, &CLIENT_PHRASES) => Kind::Clients,
         // "Event bus (Kafka)" names the product later.
         (Some(Kind::Queue), _) if phrases.any(|phrase| kind_by_words(phrase) == Some(Kind::Log)) => Kind::Log,
@@ -263,6 +268,16 @@ fn kind_by_words(phrase: &str) -> Option<Kind> {
     }
 }
 
+/// Returns whether a node points to several copies of one service and to nothing else, as a Kubernetes Service does.
+fn calls_only_copies(flowchart: &Flowchart, node: usize, kinds: &[Kind], names: &[String]) -> bool {
+    let callees: Vec<usize> = flowchart.edges.iter().filter(|edge| edge.from == node).map(|edge| edge.to).collect();
+    let service = |callee: usize| Some(service_name(&names[callee])).filter(|name| !name.is_empty());
+    let is_copy = |callee: &usize| {
+        kinds[*callee] == Kind::Service && service(*callee).is_some() && service(*callee) == service(callees[0])
+    };
+    callees.iter().any(|callee| *callee != callees[0]) && callees.iter().all(is_copy)
+}
+
 /// Corrects a kind that does not fit the node's place in the flowchart.
 fn kind_by_arrows(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> Kind {
     let edges = &flowchart.edges;
@@ -274,6 +289,9 @@ fn kind_by_arrows(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> Kind {
     let has_queue = edges.iter().any(|edge| edge.to == node && kinds[edge.from] == Kind::Queue);
     match kinds[node] {
         Kind::Service if !callers.is_empty() && callers.iter().all(|kind| *kind == Kind::Queue) => Kind::Worker,
+        // A Redis that feeds a worker is its broker.
+        Kind::Cache if !callees.is_empty() && callees.iter().all(|kind| *kind == Kind::Worker) => Kind::Queue,
+        Kind::Worker if edges.iter().any(|edge| edge.to == node && kinds[edge.from] == Kind::Cache) => Kind::Worker,
         Kind::Worker if !has_queue && !callees.contains(&Kind::Queue) => Kind::Service,
         // A "payment gateway" has nothing to balance.
         Kind::Balancer if callees.is_empty() && callers.contains(&Kind::Service) => Kind::External,
@@ -310,4 +328,14 @@ fn replicas(label: &str) -> Option<u32> {
         token.strip_prefix('x').or(token.strip_suffix('x')).or(is_counted.then_some(token))?.parse::<u32>().ok()
     });
     count.filter(|count| *count <= MAX_COUNT).map(|count| count.max(1))
+}
+
+/// Returns whether two titles name different database products, neither of which can be a replica of the other.
+pub(super) fn are_different_products(a: &str, b: &str) -> bool {
+    let product = |title: &str| {
+        let is_product = |word: &String| PRODUCTS.iter().any(|(_, list)| is_listed(list, word));
+        // The first letters are the same in "Postgres" and "PostgreSQL".
+        words(title).into_iter().rfind(is_product).map(|word| word.chars().take(4).collect::<String>())
+    };
+    product(a).zip(product(b)).is_some_and(|(a, b)| a != b)
 }

@@ -198,7 +198,8 @@ fn service_of(design: &Design, group: usize) -> String {
 
 /// Returns whether a group's callees are more than copies of one service, such as one in each region.
 fn has_different_services(design: &Design, group: usize) -> bool {
-    let callees: Vec<usize> = design.callees(group).collect();
+    let calls = design.calls.iter().filter(|call| call.from == group && !call.arrow.is_fallback);
+    let callees: Vec<usize> = calls.map(|call| call.to).collect();
     let shares_region = |a: &usize, b: &usize| design.groups[*a].regions == design.groups[*b].regions;
     callees
         .iter()

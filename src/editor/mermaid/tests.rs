@@ -173,6 +173,8 @@ fn labels_and_dots_become_settings_of_the_calls() {
 fn different_services_are_routed_and_replicas_are_pooled() {
     for (statements, types, shares) in [
         ("lb --> web1 & web2", "", ""),
+        ("lb --> a[\"nginx (web-1)\"] & b[\"nginx (web-2)\"]", "", ""),
+        ("lb --> spot\nlb -->|fallback| reserved", "", ""),
         ("lb --> web1 & web2 & admin", "web1=web; web2=web; admin=admin", ""),
         ("lb -->|/api/v1/orders/*| a1\nlb -->|/*| site", "a1=orders; site=site", ""),
         ("lb -->|90%| shop\nlb -->|10% of traffic| beta", "", "shop=0.9; beta=0.1"),
@@ -200,6 +202,8 @@ fn control_and_monitoring_carry_no_requests_and_a_chain_stays_a_chain() {
         ("g[Load Generator] --> api --> s[Redis Sentinel] --> Redis", "load-generator>api api>redis"),
         ("users --> api --> p[(PgBouncer)] --> Postgres", "users>api api>pgbouncer pgbouncer>postgres"),
         ("users --> api --> Kafka --> ZooKeeper & billing", "users>api api>kafka kafka>billing"),
+        ("users --> api --> Postgres --> Elasticsearch", "users>api api>postgres"),
+        ("users --> api --> q[SQS] --> worker & DLQ", "users>api api>sqs sqs>worker"),
         ("users --> api --> c[OTel Collector] --> Jaeger & s[(OpenSearch)]", "users>api"),
     ] {
         assert_eq!(calls(&flowchart(statements).document), expected);
