@@ -337,9 +337,9 @@ fn digests_match_the_golden_table() {
 /// The table pins the compressor's output, which may change with its version. The decoded link must not.
 #[test]
 fn packed_link_decodes_to_the_same_as_the_released_link() {
-    let (_, link) = render_and_share(&Rc::new(builtin("chat").unwrap()));
-    let released = include_str!("fixtures/links/packed-by-0.1.0.txt").trim();
-    let [current, released] = [&*link, released].map(|link| faultline::link::read(link).unwrap());
+    let released = faultline::link::read(include_str!("fixtures/links/packed-by-0.1.0.txt").trim()).unwrap();
+    assert_eq!((&*released.moment.document.name, released.moment.document.revision), ("chat", 2));
+    let current = faultline::link::read(&render_and_share(&released.moment.document).1).unwrap();
     assert_eq!((current.moment, current.shown, current.steps), (released.moment, released.shown, released.steps));
 }
 

@@ -10,13 +10,11 @@ use crate::sim::{Micros, SkipIfDefault, Time};
 
 pub use super::failure::FailureReason;
 use super::failure::RequestResult;
-use super::request_type::RequestType;
 
 /// The parts of [`RequestMeta::class`], from its lowest bit. They share the field because a released type cannot grow.
 const PRIORITY_MASK: u32 = 0x7f;
 const PRIMARY_READ_FLAG: u32 = 0x80;
 const TYPE_SHIFT: u32 = 8;
-pub(crate) const MAX_TYPE_ID: u32 = u32::MAX >> TYPE_SHIFT;
 
 /// A request's metadata, which servers propagate to downstream calls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -37,17 +35,17 @@ pub struct RequestMeta {
 
 impl RequestMeta {
     /// Returns the value of [`RequestMeta::class`].
-    pub(crate) fn pack_class(priority: u32, request_type: Option<&RequestType>, reads_primary: bool) -> u32 {
+    pub(crate) fn pack_class(priority: u32, type_number: u32, reads_primary: bool) -> u32 {
         let flag = if reads_primary { PRIMARY_READ_FLAG } else { 0 };
-        request_type.map_or(0, |request_type| request_type.id << TYPE_SHIFT) | flag | priority
+        type_number << TYPE_SHIFT | flag | priority
     }
 
     fn priority(&self) -> u32 {
         self.class & PRIORITY_MASK
     }
 
-    /// Returns the ID of its [`RequestType`], or 0.
-    pub(crate) fn type_id(&self) -> u32 {
+    /// Returns the number of its [type](super::request_type), or 0.
+    pub(crate) fn type_number(&self) -> u32 {
         self.class >> TYPE_SHIFT
     }
 
@@ -147,11 +145,8 @@ impl WireMessage for Message {
     }
     fn label(&self) -> String {
         match self {
-            Message::Request { about, .. } => match RequestType::of(about) {
-                Some(request_type) => request_type.name.to_owned(),
-                None if about.write.0 => tr!("write request"),
-                None => tr!("request"),
-            },
+            Message::Request { about, .. } if about.write.0 => tr!("write request"),
+            Message::Request { .. } => tr!("request"),
             Message::Response { .. } => tr!("response"),
             Message::Refused { .. } => tr!("refused"),
             Message::Begun { .. } => tr!("work started"),
@@ -184,7 +179,7 @@ impl WireMessage for Message {
             Message::Request { attempt, about: meta @ RequestMeta { key, deadline, work, tied, write, .. } } => {
                 let mut fields = vec![("number", attempt.to_string()), ("key", key.to_string())];
                 fields.extend((meta.priority() > 0).then(|| ("class", meta.priority().to_string())));
-                fields.extend(RequestType::of(meta).map(|request_type| ("type", request_type.name.to_owned())));
+                fields.extend((meta.type_number() > 0).then(|| ("type", meta.type_number().to_string())));
                 fields.extend(deadline.0.map(|deadline| ("deadline", deadline.to_string())));
                 fields.extend(work.0.map(|work| ("work", work.to_string())));
                 fields.extend(tied.0.then(|| ("tied", "yes".to_owned())));

@@ -2,77 +2,74 @@
 //!
 //! Every request is also a read or a write, and a filter can name those two like any other type.
 //!
-//! A request carries only its type's ID, which is a hash of the name and so does not depend on the rest of the document.
-//! Names are interned, because messages and metrics need them without the document.
+//! A request carries only its type's number, which is its position among the document's types, from 1.
 
-use std::cell::RefCell;
+use std::hash::Hash;
 use std::rc::Rc;
 
 use crate::model::{Metric, Settings, Unit};
-use crate::sim::{Digest, FieldKind, FieldType, PlainNumber, RngStream, SortedMap, Value};
+use crate::sim::{Digest, FieldKind, FieldType, PlainNumber, RngStream, Value};
 
-use super::request::{MAX_TYPE_ID, RequestMeta};
+use super::request::RequestMeta;
 
-/// The maximum number of types in a mix or a filter.
-pub const MAX_TYPES: usize = 64;
+/// The maximum number of types in a document.
+pub const MAX_TYPES: usize = METRICS.len();
 const MAX_NAME_CHARS: usize = 40;
-const READ: &str = "read";
-const WRITE: &str = "write";
-const LATENCY_PREFIX: &str = "latency: ";
-const FAILURES_PREFIX: &str = "failures: ";
+/// The types that every design has.
+pub const READ: &str = "read";
+pub const WRITE: &str = "write";
 /// The total of a mix may be this many percent off, so that thirds can be written as 33%.
 const ROUNDING_PERCENT: f64 = 1.0;
 
-#[derive(Debug, PartialEq)]
-pub struct RequestType {
-    pub id: u32,
-    pub name: &'static str,
-    /// The time until a request of this type succeeded.
+/// The metrics of one type.
+#[derive(Debug)]
+pub struct TypeMetrics {
+    /// The time until a request succeeded.
     pub latency: Metric,
     /// The time until one failed.
     pub failures: Metric,
 }
 
-thread_local! {
-    static INTERNED: RefCell<SortedMap<u32, &'static RequestType>> = const { RefCell::new(SortedMap::new()) };
+macro_rules! type_metrics {
+    ($($number:literal)+) => {
+        &[$(TypeMetrics {
+            latency: Metric::duration(concat!("latency of type ", $number)),
+            failures: Metric::duration(concat!("failures of type ", $number)),
+        }),+]
+    };
 }
 
-impl RequestType {
-    fn named(name: &str) -> Result<&'static RequestType, String> {
-        let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-        if name.len() > MAX_NAME_CHARS || !name.chars().all(is_allowed) {
-            let name: String = name.chars().take(MAX_NAME_CHARS).collect();
-            return Err(tr!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", name));
-        }
-        let id = crc32fast::hash(name.as_bytes()) % MAX_TYPE_ID + 1;
-        let intern = || -> &'static RequestType {
-            let metric = |prefix: &str| Metric::duration(format!("{prefix}{name}").leak());
-            let (latency, failures) = (metric(LATENCY_PREFIX), metric(FAILURES_PREFIX));
-            Box::leak(Box::new(RequestType { id, name: &latency.name[LATENCY_PREFIX.len()..], latency, failures }))
-        };
-        let known = INTERNED.with_borrow_mut(|interned| *interned.or_insert_with(id, intern));
-        if known.name == name { Ok(known) } else { Err(tr!("\"{name}\" has the ID of another type; rename it")) }
-    }
+const METRICS: &[TypeMetrics] =
+    type_metrics!(1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32);
 
-    /// Returns the type of a request, unless it is only a read or a write.
-    pub fn of(meta: &RequestMeta) -> Option<&'static RequestType> {
-        let id = Some(meta.type_id()).filter(|id| *id != 0)?;
-        INTERNED.with_borrow(|interned| interned.get(&id).copied())
-    }
+/// The names of a document's types, in the order of their numbers.
+pub type TypeNames = [Rc<str>];
 
-    /// Returns the unit of a metric if it belongs to a type.
-    pub fn metric_unit(metric: &str) -> Option<Unit> {
-        (metric.starts_with(LATENCY_PREFIX) || metric.starts_with(FAILURES_PREFIX)).then_some(Unit::Duration)
-    }
+/// Returns each type with its metrics.
+pub fn with_metrics(names: &TypeNames) -> impl Iterator<Item = (&Rc<str>, &'static TypeMetrics)> {
+    names.iter().zip(METRICS)
+}
 
-    /// Returns whether this is `read` or `write`, which every design has.
-    pub fn is_built_in(&self) -> bool {
-        self.name == READ || self.name == WRITE
-    }
+/// Returns the name and the metrics of a request's type, unless it is only a read or a write.
+pub fn type_of<'a>(names: &'a TypeNames, meta: &RequestMeta) -> Option<(&'a Rc<str>, &'static TypeMetrics)> {
+    with_metrics(names).nth((meta.type_number() as usize).checked_sub(1)?)
+}
 
-    fn includes(&self, meta: &RequestMeta) -> bool {
-        self.id == meta.type_id() || self.name == if meta.write.0 { WRITE } else { READ }
+/// Returns the unit of a metric if it belongs to a type.
+pub fn metric_unit(name: &str) -> Option<Unit> {
+    METRICS
+        .iter()
+        .any(|metrics| name == metrics.latency.name || name == metrics.failures.name)
+        .then_some(Unit::Duration)
+}
+
+fn parse_name(name: &str) -> Result<Rc<str>, String> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    if name.len() > MAX_NAME_CHARS || !name.chars().all(is_allowed) {
+        let name: String = name.chars().take(MAX_NAME_CHARS).collect();
+        return Err(tr!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", name));
     }
+    Ok(name.into())
 }
 
 /// Splits a list into its entries.
@@ -81,9 +78,9 @@ fn entries(text: &str) -> Result<Vec<&str>, String> {
     if entries.len() > MAX_TYPES { Err(tr!("expected at most {MAX_TYPES} request types")) } else { Ok(entries) }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 struct MixEntry {
-    request_type: &'static RequestType,
+    name: Rc<str>,
     percent: Option<f64>,
     /// `None` leaves it to `write_fraction`.
     is_write: Option<bool>,
@@ -93,16 +90,16 @@ impl MixEntry {
     /// Reads `checkout 20% write`.
     fn parse(text: &str) -> Result<MixEntry, String> {
         let mut words = text.split_whitespace();
-        let request_type = RequestType::named(words.next().unwrap_or_default())?;
-        let is_write = request_type.is_built_in().then_some(request_type.name == WRITE);
-        let mut entry = MixEntry { request_type, percent: None, is_write };
+        let name = parse_name(words.next().unwrap_or_default())?;
+        let is_write = [READ, WRITE].contains(&&*name).then_some(&*name == WRITE);
+        let mut entry = MixEntry { name, percent: None, is_write };
         for word in words {
             let percent = word.strip_suffix('%').and_then(|number| number.parse().ok());
             match percent.filter(|percent| (0.0..=100.0).contains(percent)) {
                 Some(percent) => entry.percent = Some(percent),
                 None if word == READ || word == WRITE => entry.is_write = Some(word == WRITE),
                 None => {
-                    let name = request_type.name;
+                    let name = entry.name;
                     return Err(tr!("after \"{name}\", expected a share such as 20%, \"read\", \"write\" or a comma"));
                 }
             }
@@ -126,17 +123,18 @@ impl Mix {
         settings.get("mix").and_then(|value| Mix::from_value(value, FieldKind::Script).ok()).unwrap_or_default()
     }
 
-    pub fn types(&self) -> Vec<&'static RequestType> {
-        self.entries.iter().map(|entry| entry.request_type).collect()
+    pub fn names(&self) -> impl Iterator<Item = &Rc<str>> {
+        self.entries.iter().map(|entry| &entry.name)
     }
 
-    /// Chooses a request's type, and whether it is a write. It takes a random number only for a real choice.
-    pub fn sample(&self, write_fraction: f64, rng: &mut RngStream) -> (Option<&'static RequestType>, bool) {
+    /// Chooses a request's type number or 0, and whether it is a write. It takes a random number only for a real choice.
+    pub fn sample(&self, names: &TypeNames, write_fraction: f64, rng: &mut RngStream) -> (u32, bool) {
         let percents = self.entries.iter().map(|entry| entry.percent.unwrap_or(self.default_percent));
-        let entry = weighted_index(percents, rng).map(|index| self.entries[index]);
+        let entry = weighted_index(percents, rng).map(|index| &self.entries[index]);
         let is_write = entry.and_then(|entry| entry.is_write);
         let is_write = is_write.unwrap_or_else(|| write_fraction > 0.0 && rng.unit() < write_fraction);
-        (entry.map(|entry| entry.request_type), is_write)
+        let position = entry.and_then(|entry| names.iter().position(|name| *name == entry.name));
+        (position.map_or(0, |position| position as u32 + 1), is_write)
     }
 }
 
@@ -167,8 +165,8 @@ impl FieldType for Mix {
         let mut parsed: Vec<MixEntry> = Vec::new();
         for entry in entries(&text)? {
             let entry = MixEntry::parse(entry)?;
-            if parsed.iter().any(|other| other.request_type.id == entry.request_type.id) {
-                return Err(tr!("\"{}\" is listed twice", entry.request_type.name));
+            if parsed.iter().any(|other| other.name == entry.name) {
+                return Err(tr!("\"{}\" is listed twice", entry.name));
             }
             parsed.push(entry);
         }
@@ -183,7 +181,7 @@ impl FieldType for Mix {
     }
     fn digest(&self, digest: &mut Digest) {
         for entry in self.entries.iter() {
-            digest.word(u64::from(entry.request_type.id) << 2 | entry.is_write.map_or(2, u64::from));
+            (&entry.name, entry.is_write).hash(digest);
             digest.word(entry.percent.unwrap_or(self.default_percent).to_bits());
         }
     }
@@ -191,11 +189,13 @@ impl FieldType for Mix {
 
 /// The types that an arrow carries, written as `browse, search`. An empty filter carries all.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct TypeFilter(pub Vec<&'static RequestType>);
+pub struct TypeFilter(pub Vec<Rc<str>>);
 
 impl TypeFilter {
-    pub fn carries(&self, meta: &RequestMeta) -> bool {
-        self.0.is_empty() || self.0.iter().any(|request_type| request_type.includes(meta))
+    pub fn carries(&self, names: &TypeNames, meta: &RequestMeta) -> bool {
+        let own = type_of(names, meta).map(|(name, _)| name);
+        let access = if meta.write.0 { WRITE } else { READ };
+        self.0.is_empty() || self.0.iter().any(|name| Some(name) == own || **name == *access)
     }
 }
 
@@ -204,13 +204,13 @@ impl FieldType for TypeFilter {
         FieldKind::Script
     }
     fn to_value(&self) -> Value {
-        Value::text(self.0.iter().map(|request_type| request_type.name).collect::<Vec<_>>().join(", "))
+        Value::text(self.0.join(", "))
     }
     fn from_value(value: &Value, _: FieldKind) -> Result<TypeFilter, String> {
-        entries(&value.to_string())?.into_iter().map(RequestType::named).collect::<Result<_, _>>().map(TypeFilter)
+        entries(&value.to_string())?.into_iter().map(parse_name).collect::<Result<_, _>>().map(TypeFilter)
     }
     fn digest(&self, digest: &mut Digest) {
-        self.0.iter().for_each(|request_type| digest.word(request_type.id.into()));
+        self.0.hash(digest);
     }
 }
 
@@ -227,9 +227,10 @@ mod tests {
     fn a_mix_gives_each_type_its_share_and_its_writes() {
         let (mix, mut rng) =
             (mix("browse 60% read,\n search, checkout write").unwrap(), RngStream::new(1, RngPurpose::Faults));
-        let samples: Vec<_> = (0..10_000).map(|_| mix.sample(0.5, &mut rng)).collect();
+        let names: Vec<_> = mix.names().cloned().collect();
+        let samples: Vec<_> = (0..10_000).map(|_| mix.sample(&names, 0.5, &mut rng)).collect();
         let count = |name: &str, is_write: bool| {
-            samples.iter().filter(|sample| (sample.0.unwrap().name, sample.1) == (name, is_write)).count()
+            samples.iter().filter(|sample| (&*names[sample.0 as usize - 1], sample.1) == (name, is_write)).count()
         };
         for (name, reads, writes) in [("browse", 6_000, 0), ("search", 1_000, 1_000), ("checkout", 0, 2_000)] {
             assert!(count(name, false).abs_diff(reads) <= reads / 10, "{name}");

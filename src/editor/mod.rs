@@ -16,7 +16,7 @@ pub(crate) mod mermaid;
 mod palette;
 mod path;
 #[cfg(test)]
-mod random_designs;
+pub(crate) mod random_designs;
 mod references;
 mod regions;
 mod sections;

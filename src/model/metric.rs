@@ -68,10 +68,7 @@ pub(crate) fn engine_metrics() -> impl Iterator<Item = &'static str> + Clone {
 pub fn metric_unit(name: &str) -> Option<Unit> {
     let declared = KINDS.iter().filter_map(|kind| kind.metric(name)).map(|metric| metric.unit);
     let engine = engine_metrics().any(|counter| counter == name).then_some(Unit::Count);
-    declared
-        .chain(engine)
-        .chain(crate::common::request_type::RequestType::metric_unit(name))
-        .min_by_key(|unit| *unit == Unit::Count)
+    declared.chain(engine).chain(crate::common::request_type::metric_unit(name)).min_by_key(|unit| *unit == Unit::Count)
 }
 
 #[cfg(test)]

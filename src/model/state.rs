@@ -27,6 +27,8 @@ pub use widget::{
     Ring, Row, Series, Shape, Span, Widget,
 };
 
+use crate::common::request::Message as Request;
+use crate::common::request_type::type_of;
 use crate::sim::{Micros, NodeId, Time, Value, fixed};
 
 use super::registry::VIEWS;
@@ -207,6 +209,8 @@ pub(crate) struct StateView {
     /// Finds the [`bottleneck`] of an architecture.
     pub bottleneck: fn(&Scope) -> Option<(u32, f32)>,
     pub diagnose: fn(&Scope) -> Diagnosis,
+    /// Counts the jobs that workers have taken and may still finish.
+    pub jobs_in_progress: fn(&World) -> usize,
     pub subjects: &'static [Subject],
 }
 
@@ -219,6 +223,7 @@ impl StateView {
         observers: Vec::new,
         bottleneck: |_| None,
         diagnose: |_| Diagnosis::default(),
+        jobs_in_progress: |_| 0,
         subjects: &[],
     };
 }
@@ -261,6 +266,10 @@ pub(crate) fn bottleneck(scope: &Scope) -> Option<(u32, f32)> {
     VIEWS.iter().find_map(|view| (view.bottleneck)(scope))
 }
 
+pub(crate) fn jobs_in_progress(world: &World) -> usize {
+    VIEWS.iter().map(|view| (view.jobs_in_progress)(world)).sum()
+}
+
 pub(crate) fn diagnose(scope: &Scope) -> Diagnosis {
     let mut all = Diagnosis::default();
     for Diagnosis { exhausted, waiting } in VIEWS.iter().map(|view| (view.diagnose)(scope)) {
@@ -291,7 +300,11 @@ pub(crate) fn badge_of(kind: &str) -> BadgeFn {
 /// Returns the label of a message between two nodes.
 pub(crate) fn message_label(world: &World, ends: [NodeId; 2], message: &Message) -> String {
     let label = ends.into_iter().find_map(|id| (view_of(world.node(id)?.kind).message_label)(message));
-    label.unwrap_or_else(|| message.label())
+    let request_type = || {
+        let Message::Request(Request::Request { about, .. }) = message else { return None };
+        Some(type_of(&world.templates().first()?.request_types, about)?.0.to_string())
+    };
+    label.or_else(request_type).unwrap_or_else(|| message.label())
 }
 
 /// Returns the color of a message between two nodes, unless it has the color of its family.

@@ -1,22 +1,12 @@
 //! Warns about architectures that run, but most likely not as their author means.
 
 use crate::common::calls::service_name;
-use crate::common::request_type::{Mix, RequestType};
 use crate::model::{CallRole, Settings, find_kind};
 use crate::sim::{Micros, Value};
 
 use super::{Document, Group, Problem, ProblemKind};
 
 impl Document {
-    /// Returns the request types that the clients send, each once.
-    pub(crate) fn request_types(&self) -> Vec<&'static RequestType> {
-        let mut types = Vec::new();
-        for request_type in self.groups.iter().flat_map(|group| Mix::in_settings(&group.config).types()) {
-            types.extend((!types.contains(&request_type)).then_some(request_type));
-        }
-        types
-    }
-
     pub(super) fn design_warnings(&self) -> Vec<Problem> {
         let warning = |(index, group): (usize, &Group)| {
             let message = self.pooled_services(group).or_else(|| self.slow_replication(group))?;

@@ -4,7 +4,7 @@
 //! the run does. Such a document still opens, because released documents must, but it gets a warning and the check has
 //! no verdict.
 
-use crate::common::request_type::Mix;
+use crate::common::request_type::with_metrics;
 use crate::model::names::{Vocabulary, choice_name};
 use crate::model::{Event, KindInfo, MESSAGE_COUNTERS, Metric, Unit, World, engine_metrics, find_kind};
 use crate::sim::{Value, nearest};
@@ -178,8 +178,10 @@ impl<'a> Reporters<'a> {
                 .metrics
                 .iter()
                 .filter(move |metric| group.is_none_or(|group| self.is_enabled(metric, kind, group)));
-            let types = group.into_iter().flat_map(|group| Mix::in_settings(&group.config).types());
-            own.chain(types.flat_map(|request_type| [&request_type.latency, &request_type.failures]))
+            let has_mix = group.is_some_and(|group| group.config.contains_key("mix"));
+            let names = if has_mix { self.document.request_types() } else { Vec::new() };
+            let typed = with_metrics(&names).flat_map(|(_, metrics)| [&metrics.latency, &metrics.failures]);
+            own.chain(typed.collect::<Vec<_>>())
         };
         self.components_at(target).flat_map(enabled)
     }

@@ -11,7 +11,7 @@ mod verdicts;
 
 use std::rc::Rc;
 
-use crate::common::request_type::RequestType;
+use crate::common::request_type;
 use crate::common::written_values::name_command_values;
 use crate::model::state::History;
 use crate::model::{Inconclusive, Message, Record, RecordKind, Violation, World, find_kind};
@@ -627,7 +627,7 @@ impl Run {
 fn is_declared(record: &Record, world: &World) -> bool {
     let reporter = || find_kind(world.node(record.node)?.kind);
     match &record.what {
-        RecordKind::Measure { name, .. } if RequestType::metric_unit(name).is_some() => true,
+        RecordKind::Measure { name, .. } if request_type::metric_unit(name).is_some() => true,
         RecordKind::Measure { name, .. } => reporter().is_none_or(|kind| kind.metric(name).is_some()),
         RecordKind::Fact(event) => reporter().is_none_or(|kind| kind.events.contains(&event.name())),
         _ => true,

@@ -4,6 +4,7 @@ use std::any::Any;
 use std::rc::Rc;
 
 use crate::common::calls::call_settings_kind;
+use crate::common::request_type::Mix;
 use crate::js::Program;
 use crate::model::names::Spelling;
 use crate::model::{CallRole, KINDS, KindInfo, Message, Settings, find_kind};
@@ -12,6 +13,15 @@ use crate::sim::{LinkProfile, MAX_ZONES, Machine, Micros, Template, Zone, Zones}
 use super::{Document, Group, LinkRule, Problem, ProblemKind};
 
 impl Document {
+    /// Returns the request types that the clients send, in the order of their numbers.
+    pub(crate) fn request_types(&self) -> Vec<Rc<str>> {
+        let mut types = Vec::new();
+        for mix in self.groups.iter().map(|group| Mix::in_settings(&group.config)) {
+            mix.names().for_each(|name| types.extend((!types.contains(name)).then(|| name.clone())));
+        }
+        types
+    }
+
     /// Builds the templates of a run: one per group, with its links, then one per kind, for standalone components.
     ///
     /// # Errors
@@ -19,6 +29,7 @@ impl Document {
     pub fn templates(&self) -> Result<Vec<Template<Message>>, Problem> {
         let mut templates = Vec::new();
         let program = self.code.as_ref().map(|code| Rc::new(Program::new(code.sources())) as Rc<dyn Any>);
+        let request_types: Rc<[Rc<str>]> = self.request_types().into();
         for (index, group) in self.groups.iter().enumerate() {
             let path = |field: &str| format!("groups[{index}].{field}");
             let kind = find_kind(&group.kind).ok_or_else(|| {
@@ -33,6 +44,7 @@ impl Document {
                 )
             })?;
             template.program = program.clone();
+            template.request_types = request_types.clone();
             template.zones = self.zones_of(group);
             templates.push(template);
         }

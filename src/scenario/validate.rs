@@ -42,6 +42,7 @@ impl Document {
             self.check_backend_order(index, reader);
             self.check_shares(index, reader);
         });
+        self.check_request_types(&mut reader);
         self.check_initial_size(&mut reader);
         reader.problems
     }

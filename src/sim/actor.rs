@@ -359,6 +359,10 @@ impl<'a, C: Component> Context<'a, C> {
         let links = self.env.links;
         links.binary_search_by_key(&peer, |link| link.to).map_or(Micros::ZERO, |index| links[index].zone_delay())
     }
+    /// Returns the names of the scenario's request types.
+    pub(crate) fn request_types(&self) -> &'a [Rc<str>] {
+        &self.templates()[self.template() as usize].request_types
+    }
     /// Returns another node out of band. It is only for a control plane, and for metrics that no real node could report.
     pub(crate) fn inspect(&self, NodeId(id): NodeId) -> Option<&'a Node<C::Message>> {
         let [lower, higher] = self.env.others;

@@ -131,6 +131,8 @@ pub struct Template<P: Payload> {
     pub(crate) naming: super::Naming,
     /// The code that its nodes run, if the scenario supplies it. Only components read it.
     pub(crate) program: Option<Rc<dyn std::any::Any>>,
+    /// The names of the scenario's request types. Only components and their views read it.
+    pub(crate) request_types: Rc<[Rc<str>]>,
     factory: Box<dyn Fn() -> Box<dyn Actor<P>>>,
 }
 
@@ -187,6 +189,7 @@ impl<P: Payload> Template<P> {
             calls: Vec::new(),
             naming: super::Naming::Numbered,
             program: None,
+            request_types: Rc::default(),
             factory,
         }
     }

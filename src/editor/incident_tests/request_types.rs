@@ -6,7 +6,8 @@ const SHOP: &str =
     "users --> lb --> api\n api -->|GET /products| catalog[(catalog)]\n api -->|POST /checkout| pay[Stripe]";
 
 fn error_rate(run: &Run, request_type: &str) -> f64 {
-    let [failures, successes] = ["failures", "latency"].map(|metric| count(run, &format!("{metric}: {request_type}")));
+    let number = 1 + run.document().request_types().iter().position(|name| **name == *request_type).unwrap();
+    let [failures, successes] = ["failures", "latency"].map(|metric| count(run, &format!("{metric} of type {number}")));
     failures as f64 / (failures + successes) as f64
 }
 

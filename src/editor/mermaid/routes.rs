@@ -45,7 +45,7 @@ impl Routing {
         }
         for group in order {
             if design.groups[group].kind == Kind::Clients {
-                let types = Some(&found[group]).filter(|types| (2..=MAX_TYPES).contains(&types.len()));
+                let types = Some(&found[group]).filter(|types| types.len() > 1 && routing.types.len() <= MAX_TYPES);
                 routing.arrivals[group] = types.map_or(vec![None], |types| types.iter().copied().map(Some).collect());
             }
             routing.settle(design, group);

@@ -2,13 +2,12 @@
 //!
 //! A failure prints its seed and its document.
 
-mod comparisons;
 mod databases;
-mod design;
-mod faults;
+pub(crate) mod design;
+pub(crate) mod faults;
 mod requests;
 mod settings;
-mod values;
+pub(crate) mod values;
 
 /// Declares two tests of each property: one with few seeds, and one with many for `make test-long`.
 macro_rules! property_tests {
@@ -29,7 +28,6 @@ macro_rules! property_tests {
 }
 
 property_tests! {
-    comparisons::a_change_that_only_fails_more_requests_is_never_better: 40, 2_000;
     databases::one_primary_remains_and_only_asynchronous_writes_are_lost: 60, 2_000;
     requests::every_design_recovers_from_every_fault: 60, 3_000;
     requests::without_faults_nothing_fails_and_each_job_takes_effect_once: 60, 3_000;

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use crate::common::failure::{ERRORS_BY_REASON, FailureReason};
 use crate::common::request::Message as Request;
+use crate::common::request_type::with_metrics;
 use crate::model::{Event, Message, Record, RecordKind};
 use crate::scenario::{Run, Sink};
 use crate::sim::{Micros, NodeId, Status, Time};
@@ -129,8 +130,9 @@ pub fn every_request_ends_once_and_every_error_has_its_reason(seeds: u64) {
         assert_eq!(run.world.halted(), None, "{design}");
         assert_eq!(count(&run, "arrivals"), count(&run, "sojourn") + errors(&run), "{design}");
         let types = run.document().request_types();
-        let typed: u64 =
-            types.iter().map(|typed| count(&run, typed.latency.name) + count(&run, typed.failures.name)).sum();
+        let typed: u64 = with_metrics(&types)
+            .map(|(_, typed)| count(&run, typed.latency.name) + count(&run, typed.failures.name))
+            .sum();
         assert!(types.is_empty() || typed == count(&run, "arrivals"), "{design}");
         assert_eq!(ledger.reused_ids, 0, "{design}");
         assert!(ledger.responses.values().all(|responses| *responses <= 1), "an attempt ends twice; {design}");

@@ -3,10 +3,11 @@
 use crate::common::panels::{
     BACKLOG_METRICS, COMPLETED_METRICS, FAILED_METRICS, HARM_METRICS, JOB_DELAY_METRICS, JOBS_FAILED, JOBS_FINISHED,
 };
+use crate::common::request_type::with_metrics;
+use crate::model::state::jobs_in_progress;
 use crate::model::{Unit, Verdict};
 use crate::scenario::{ChartLineSpec, ChartSpec, Run};
 use crate::sim::Micros;
-use crate::systems::queue::jobs_in_progress;
 use crate::trace::Stat;
 
 use super::error_chart::split_by_reason;
@@ -118,13 +119,20 @@ pub fn compare_metrics(a: &Run, b: &Run) -> Vec<MetricComparison> {
                 ratio(100.0 * failed(run), failed(run) + sample_count(run, latency))
             }));
         }
-        for request_type in b.document().request_types() {
-            let (name, successes, failures) =
-                (request_type.name, request_type.latency.name, request_type.failures.name);
+        for name in b.document().request_types() {
+            // A type can have another number in A.
+            let metrics = |run: &Run| {
+                with_metrics(&run.world.templates().first()?.request_types)
+                    .find(|typed| *typed.0 == name)
+                    .map(|typed| typed.1)
+            };
             rows.push(row(&tr!("Error rate of {name}"), " %", Some(true), &|run| {
-                ratio(100.0 * sample_count(run, failures), sample_count(run, failures) + sample_count(run, successes))
+                let failures = sample_count(run, metrics(run)?.failures.name);
+                ratio(100.0 * failures, failures + sample_count(run, metrics(run)?.latency.name))
             }));
-            rows.push(row(&tr!("Latency p99 of {name}"), " ms", Some(true), &|run| millis(run, successes, Stat::P99)));
+            rows.push(row(&tr!("Latency p99 of {name}"), " ms", Some(true), &|run| {
+                millis(run, metrics(run)?.latency.name, Stat::P99)
+            }));
         }
         // Failing faster is no improvement by itself.
         if failed(a) + failed(b) > 0.0 {

@@ -139,3 +139,6 @@ pub fn format_change(percent: f64) -> String {
         _ => format!("{}{}%", if percent > 0.0 { '+' } else { '−' }, fixed(percent.abs(), 0)),
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,7 +1,7 @@
 //! Validates the links that have a `call` table.
 
 use crate::common::calls::{CallConfig, ROUTE_SETTINGS, call_settings_kind};
-use crate::common::request_type::TypeFilter;
+use crate::common::request_type::{MAX_TYPES, READ, TypeFilter, WRITE};
 use crate::model::CallRole;
 use crate::scenario::schema::Reader;
 use crate::scenario::templates::to_released;
@@ -9,6 +9,12 @@ use crate::scenario::{Document, LinkRule, ProblemKind, problem::excerpt};
 use crate::sim::{Config, FieldKind, FieldType};
 
 impl Document {
+    pub(super) fn check_request_types(&self, reader: &mut Reader) {
+        if self.request_types().len() > MAX_TYPES {
+            reader.report_in(ProblemKind::LimitExceeded, "groups", &tr!("expected at most {MAX_TYPES} request types"));
+        }
+    }
+
     pub(super) fn check_call(&self, link: &LinkRule, reader: &mut Reader) {
         let (Some(settings), (from, to)) = (&link.call, &link.between) else { return };
         if let Some(reason) = self.why_cannot_call(from, to) {
@@ -36,17 +42,12 @@ impl Document {
             }
         }
         let filter = settings.get("types").and_then(|value| TypeFilter::from_value(value, FieldKind::Script).ok());
-        for named in filter.unwrap_or_default().0.into_iter().filter(|named| !named.is_built_in()) {
+        for named in filter.unwrap_or_default().0.into_iter().filter(|named| ![READ, WRITE].contains(&&**named)) {
             let sent = self.request_types();
             if role == Some(CallRole::Worker) {
                 return reader.report_in(ProblemKind::Conflict, "call.types", &tr!("a job has no request type"));
             } else if !sent.contains(&named) {
-                reader.report_unknown_in(
-                    "call.types",
-                    "request type",
-                    named.name,
-                    &mut sent.iter().map(|sent| sent.name),
-                );
+                reader.report_unknown_in("call.types", "request type", &named, &mut sent.iter().map(|sent| &**sent));
             }
         }
     }

@@ -74,7 +74,7 @@ pub struct Consumer {
 }
 
 /// Returns the number of jobs that are on their way to a worker, or that one has started and may still finish.
-pub(crate) fn jobs_in_progress(world: &World) -> usize {
+pub(super) fn jobs_in_progress(world: &World) -> usize {
     let is_job = |message: &Message| matches!(message, Message::Queue(QueueMessage::Deliver { .. }));
     let held_by = |node: &Node| {
         let is_waiting = node.component::<Consumer>().and_then(|(worker, ..)| worker).is_some_and(Consumer::is_waiting);

@@ -14,7 +14,6 @@ mod state;
 mod subject;
 
 pub(super) use broker::Queue;
-pub(crate) use consumer::jobs_in_progress;
 pub(super) use consumer::{Consumer, Timer as WorkerTimer};
 pub(super) use ledger::Ledger;
 

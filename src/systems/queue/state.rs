@@ -11,7 +11,13 @@ use super::consumer::Consumer;
 use super::ledger::Ledger;
 use super::protocol::{DeliveryMode, Message as QueueMessage, number, producer};
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    jobs_in_progress: super::consumer::jobs_in_progress,
+    subjects: super::subject::SUBJECTS,
+    ..StateView::NONE
+};
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let queues = scope.all::<Queue>();

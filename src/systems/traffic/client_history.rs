@@ -1,6 +1,7 @@
 //! What clients remember of their finished requests.
 
-use crate::common::request_type::RequestType;
+use std::rc::Rc;
+
 use crate::sim::{SortedMap, Time};
 
 /// A type is failing if at least this many of its last 16 requests have failed.
@@ -11,21 +12,21 @@ const WRITES_PER_CLEANUP: usize = 256;
 #[derive(Clone, Debug, Default, Hash)]
 pub struct ClientHistory {
     /// The last outcomes of each type, one per bit. A failure is 1.
-    outcomes: SortedMap<&'static str, u16>,
+    outcomes: SortedMap<Rc<str>, u16>,
     /// The time until which each recently written key is read from the primary.
     written: SortedMap<u64, Time>,
 }
 
 impl ClientHistory {
-    pub fn record_outcome(&mut self, request_type: &RequestType, has_failed: bool) {
-        let outcomes = self.outcomes.or_default(request_type.name);
+    pub fn record_outcome(&mut self, request_type: &Rc<str>, has_failed: bool) {
+        let outcomes = self.outcomes.or_default(request_type.clone());
         *outcomes = *outcomes << 1 | u16::from(has_failed);
     }
 
     /// Returns a caption that names the failing types, if there are any.
     pub fn failing_types(&self) -> Option<String> {
         let failing = self.outcomes.iter().filter(|(_, outcomes)| outcomes.count_ones() >= MIN_RECENT_FAILURES);
-        match failing.map(|(name, _)| *name).collect::<Vec<_>>()[..] {
+        match failing.map(|(name, _)| &**name).collect::<Vec<_>>()[..] {
             [] => None,
             [name] => Some(tr!("{name} fails")),
             [first, second] => Some(tr!("{first}, {second} fail")),

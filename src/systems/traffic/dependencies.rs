@@ -15,6 +15,7 @@ use crate::common::balancing::BalancingConfig;
 use crate::common::calls::{CallConfig, RequestFilter};
 use crate::common::failure::{FailureReason, RequestResult};
 use crate::common::request::{Message as Request, RequestMeta};
+use crate::common::request_type::TypeNames;
 use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Message, Settings};
 use crate::sim::{
@@ -324,7 +325,7 @@ impl Dependencies {
         if !config.is_some_and(|config| config.protection.coalesces()) {
             return false;
         }
-        let tasks = self.loads.or_default((task.meta.key, task.meta.type_id()));
+        let tasks = self.loads.or_default((task.meta.key, task.meta.type_number()));
         tasks.push(task_id);
         tasks.len() > 1
     }
@@ -373,7 +374,7 @@ impl Dependencies {
                 self.tasks.get_mut(&task_id)?.stale_caches.extend(owner);
                 continue;
             }
-            if !dependency.is_needed(task, cx.rng()) {
+            if !dependency.is_needed(task, cx.request_types(), cx.rng()) {
                 continue;
             }
             task.outstanding.extend((!dependency.is_asynchronous()).then_some(index));
@@ -397,7 +398,7 @@ impl Dependencies {
         for index in &task.outstanding {
             self.with_calls(cx, *index, |calls, port, policy| calls.give_up(port, policy, task_id));
         }
-        let load = (task.meta.key, task.meta.type_id());
+        let load = (task.meta.key, task.meta.type_number());
         if self.loads.get(&load).is_some_and(|tasks| tasks[0] == task_id) {
             for task_id in self.loads.remove(&load).into_iter().flatten().skip(1) {
                 cx.set(C::wrap_timer(Timer::Loaded { task_id, result }), Micros::ZERO);
@@ -433,7 +434,7 @@ impl Dependency {
         self.config.asynchronous && self.kind != DependencyKind::CacheAside
     }
 
-    fn is_needed(&self, task: &Task, rng: &mut RngStream) -> bool {
+    fn is_needed(&self, task: &Task, types: &TypeNames, rng: &mut RngStream) -> bool {
         let is_write = task.meta.write.0;
         let applies = match self.config.requests {
             _ if self.kind == DependencyKind::CacheAside => !task.cache_hit,
@@ -442,7 +443,9 @@ impl Dependency {
             RequestFilter::Reads => !is_write,
             RequestFilter::Writes => is_write,
         };
-        applies && self.config.types.carries(&task.meta) && (self.config.share >= 1.0 || rng.unit() < self.config.share)
+        applies
+            && self.config.types.carries(types, &task.meta)
+            && (self.config.share >= 1.0 || rng.unit() < self.config.share)
     }
 }
 

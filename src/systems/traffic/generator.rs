@@ -10,7 +10,7 @@
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
 use crate::common::failure::{ERRORS_BY_REASON, FailureReason};
 use crate::common::request::{self, Message as Request, RequestMeta};
-use crate::common::request_type::{Mix, RequestType};
+use crate::common::request_type::{Mix, type_of};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Family, Glyph, LoadSource, Message, Metric};
 use crate::sim::{
@@ -281,8 +281,8 @@ impl LoadGenerator {
         cx.measure("arrivals", 1);
         let work = SkipIfDefault(config.work.sample(cx.load_rng()));
         let deadline = SkipIfDefault(config.patience.sample(cx.load_rng()).map(|timeout| cx.now() + timeout));
-        let (request_type, is_write) = config.mix.sample(config.write_fraction, cx.load_rng());
-        let class = RequestMeta::pack_class(config.class, request_type, self.history.0.was_just_written(key, cx.now()));
+        let (type_number, is_write) = config.mix.sample(cx.request_types(), config.write_fraction, cx.load_rng());
+        let class = RequestMeta::pack_class(config.class, type_number, self.history.0.was_just_written(key, cx.now()));
         let meta =
             RequestMeta { key, class, deadline, work, tied: SkipIfDefault(false), write: SkipIfDefault(is_write) };
         self.in_flight.insert(request_id, PendingRequest { sent_at: cx.now(), user, meta: Unhashed(meta) });
@@ -315,9 +315,9 @@ impl LoadGenerator {
             cx.tally(reason.metric().name);
         }
         let meta = request.meta.0;
-        if let Some(request_type) = RequestType::of(&meta) {
-            cx.measure(if failure.is_some() { request_type.failures.name } else { request_type.latency.name }, elapsed);
-            self.history.0.record_outcome(request_type, failure.is_some());
+        if let Some((name, metrics)) = type_of(cx.request_types(), &meta) {
+            cx.measure(if failure.is_some() { metrics.failures.name } else { metrics.latency.name }, elapsed);
+            self.history.0.record_outcome(name, failure.is_some());
         }
         if meta.write.0 && cx.config().read_primary_for > Micros::ZERO {
             self.history.0.record_write(meta.key, cx.now(), cx.now() + cx.config().read_primary_for);

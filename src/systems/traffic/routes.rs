@@ -62,7 +62,8 @@ impl Routes {
         if self.0.is_empty() {
             return Destination { servers: None, job_id };
         }
-        let mut routes: Vec<&Route> = self.0.iter().filter(|route| route.types.carries(meta)).collect();
+        let mut routes: Vec<&Route> =
+            self.0.iter().filter(|route| route.types.carries(cx.request_types(), meta)).collect();
         if routes.iter().any(|route| !route.types.0.is_empty()) {
             routes.retain(|route| !route.types.0.is_empty());
         }

@@ -24,6 +24,7 @@ fn random_value(field: &Field, range: Option<(f64, f64)>, rng: &mut RngStream) -
         FieldKind::Choice(options) => Value::text(options[bits as usize % options.len()]),
         FieldKind::Law => Value::text(format!(r#"{{"exponential":{{"mean":"{}ms"}}}}"#, 1 + bits % 1_000)),
         FieldKind::Shares => Value::text(format!(r#"{{"servers":{}}}"#, (bits % 8) as f64 / 10.0)),
+        FieldKind::Script => Value::text("browse 70%, checkout write"),
         kind => {
             let slider = Slider::of(kind, range).expect("a slider");
             // Boundary values are the hardest cases.

@@ -1,5 +1,6 @@
 //! Says why an architecture failed, and what the changes did, from both runs at one moment of the incident.
 
+use crate::common::request_type::with_metrics;
 use crate::model::state::diagnose;
 use crate::player::queries::outcome::format_seconds;
 use crate::player::queries::state_view::scope;
@@ -47,9 +48,9 @@ fn effects(timeline: &Timeline) -> Option<String> {
     let failed = rate(timeline, "refused") + rate(timeline, "abandoned");
     let Some(overall) = error_rate(failed, rate(timeline, "sojourn")) else { return Some(tr!("no request ended")) };
     let types = timeline.document().request_types();
-    let by_type = types.iter().filter_map(|request_type| {
-        let share = error_rate(rate(timeline, request_type.failures.name), rate(timeline, request_type.latency.name))?;
-        (types.len() <= MAX_NAMED || share > 0.0).then(|| format!("{} {}", request_type.name, percent(share)))
+    let by_type = with_metrics(&types).filter_map(|(name, metrics)| {
+        let share = error_rate(rate(timeline, metrics.failures.name), rate(timeline, metrics.latency.name))?;
+        (types.len() <= MAX_NAMED || share > 0.0).then(|| format!("{name} {}", percent(share)))
     });
     let errors = match by_type.take(MAX_NAMED).collect::<Vec<_>>().join(", ") {
         by_type if by_type.is_empty() || overall == 0.0 => tr!("{} of the requests failed", percent(overall)),

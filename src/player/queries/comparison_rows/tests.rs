@@ -1,18 +1,30 @@
-//! The verdicts of comparisons.
+//! A property test of the verdicts, on random architectures.
 
 use serde_json::json;
 
-use crate::player::comparison_rows;
 use crate::scenario::Run;
 use crate::sim::Time;
 
-use super::design::{Design, Style};
-use super::faults::{play, random_faults};
-use super::values::pick;
+use crate::editor::random_designs::design::{Design, Style};
+use crate::editor::random_designs::faults::{play, random_faults};
+use crate::editor::random_designs::values::pick;
+
+use super::comparison_rows;
 
 const END: Time = Time(20_000_000);
 
-pub fn a_change_that_only_fails_more_requests_is_never_better(seeds: u64) {
+#[test]
+fn a_change_that_only_fails_more_requests_is_never_better() {
+    check_changes(40);
+}
+
+#[test]
+#[ignore = "slow: make test-long runs it"]
+fn slow_sweep_of_changes_that_fail_more_requests() {
+    check_changes(2_000);
+}
+
+fn check_changes(seeds: u64) {
     let mut compared = 0;
     for seed in 0..seeds {
         let mut design = Design::generate(seed, Style::Generous);
