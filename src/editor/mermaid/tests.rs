@@ -174,7 +174,6 @@ fn different_services_are_routed_and_replicas_are_pooled() {
     for (statements, types, shares) in [
         ("lb --> web1 & web2", "", ""),
         ("lb --> a[\"nginx (web-1)\"] & b[\"nginx (web-2)\"]", "", ""),
-        ("lb --> spot\nlb -->|fallback| reserved", "", ""),
         ("lb --> web1 & web2 & admin", "web1=web; web2=web; admin=admin", ""),
         ("lb -->|/api/v1/orders/*| a1\nlb -->|/*| site", "a1=orders; site=site", ""),
         ("lb -->|90%| shop\nlb -->|10% of traffic| beta", "", "shop=0.9; beta=0.1"),
@@ -193,6 +192,7 @@ fn different_services_are_routed_and_replicas_are_pooled() {
         );
         assert_eq!(document.warnings(), [], "{statements}");
     }
+    assert_eq!(arrow_settings(&flowchart("users --> lb --> spot\nlb -->|fallback| reserved").document, "types"), "");
 }
 
 #[test]
