@@ -2,7 +2,7 @@
 
 use crate::model::Node;
 use crate::model::names::Vocabulary;
-use crate::model::state::Badge;
+use crate::model::state::{Badge, Hue};
 use crate::sim::{CompactSort, Micros, NodeId, Status};
 
 use super::context::Scene;
@@ -75,7 +75,10 @@ fn describe(scene: &Scene, id: NodeId) -> (String, String, ColorRole) {
     if let Some(stack) = scene.stack(id) {
         return stack.status();
     }
-    let node = scene.world.node(id).filter(|node| scene.sprite(id).is_some_and(|sprite| !is_idle_client(node, sprite)));
+    // An architecture's clients name the request types that fail.
+    let has_warning = scene.badges.get(&id).is_some_and(|badge| badge.hue == Some(Hue::Bad)) && scene.world.has_calls();
+    let is_shown = |node: &&Node| scene.sprite(id).is_some_and(|sprite| has_warning || !is_idle_client(node, sprite));
+    let node = scene.world.node(id).filter(is_shown);
     let Some(node) = node else { return (String::new(), String::new(), ColorRole::Muted) };
     match node.status {
         Status::Crashed => {

@@ -41,8 +41,9 @@ pub fn comparison_rows(runs: [&Run; 2], seeds: Option<&[SeedResult]>) -> Vec<Com
         Some(seeds) => SeedResult::summarize(seeds),
         None => compare_metrics(runs[0], runs[1]).into_iter().map(|metric| (metric, true)).collect(),
     };
+    let rise = |metric: &MetricComparison| Some(metric.values[1]? - metric.values[0]?);
     let error_rate = metrics.iter().map(|(metric, _)| metric).find(|metric| metric.name == ERROR_RATE);
-    let error_rise = error_rate.and_then(|metric| Some(metric.values[1]? - metric.values[0]?)).unwrap_or(0.0);
+    let error_rise = error_rate.and_then(rise).unwrap_or(0.0);
     let fails_more = error_rise >= MIN_ERROR_RISE;
     let mut ranked = Vec::new();
     for (name, verdicts) in compare_verdicts(runs[0], runs[1]) {
@@ -52,15 +53,18 @@ pub fn comparison_rows(runs: [&Run; 2], seeds: Option<&[SeedResult]>) -> Vec<Com
     let has_values = |(metric, _): &&(MetricComparison, bool)| {
         metric.lower_is_better.is_some() || metric.values.iter().flatten().any(|value| *value != 0.0)
     };
+    // A type's latency comes right after its error rate.
+    let mut type_fails_more = false;
     for (metric, is_significant) in metrics.iter().filter(has_values) {
         let [a, b] = metric.values.map(|value| value.unwrap_or(0.0));
         let rank = RANK_FACTORS.iter().position(|factor| *is_significant && a != b && a.max(b) >= factor * a.min(b));
         let mut row = metric_row(metric, *is_significant);
         // One type can gain from the failures of another, as behind a bulkhead.
         let is_clear_gain = metric.is_error_rate() && a >= 2.0 * b + MIN_NOTABLE_CHANGE;
-        if fails_more && !is_clear_gain {
+        if type_fails_more || fails_more && !is_clear_gain {
             row = without_praise(row);
         }
+        type_fails_more = metric.is_error_rate() && rise(metric) >= Some(MIN_ERROR_RISE);
         if metric.name == TIME_TO_RECOVER && b.is_finite() {
             let is_contradicted = row.is_better == Some(false) && error_rise <= -MIN_NOTABLE_CHANGE;
             row.is_better = row.is_better.filter(|_| (a - b).abs() > RECOVERY_RESOLUTION && !is_contradicted);

@@ -1,5 +1,6 @@
 //! Says why an architecture failed, and what the changes did, from both runs at one moment of the incident.
 
+use crate::common::failure::FailureReason;
 use crate::common::request_type::with_metrics;
 use crate::model::state::diagnose;
 use crate::player::queries::outcome::format_seconds;
@@ -25,9 +26,12 @@ pub fn explain(sides: [&Timeline; 2]) -> Vec<String> {
     let mut before =
         Vec::from_iter(fault.map(|(at, text)| tr!("The incident begins at {}: {text}.", format_seconds(at))));
     before.push(tr!("In A at {now}, {effects_a}."));
-    before.extend(mechanism(sides[0], tr!("No node was down and no pool was full, so the run shows no single cause.")));
+    before.extend(mechanism(
+        sides[0],
+        tr!("No node was down and no thread pool was full, so the run shows no single cause."),
+    ));
     let mut after = vec![tr!("In B at {now}, {effects_b}.")];
-    after.extend(mechanism(sides[1], tr!("No node was down and no pool was full.")));
+    after.extend(mechanism(sides[1], tr!("No node was down and no thread pool was full.")));
     vec![before.join(" "), after.join(" ")]
 }
 
@@ -62,12 +66,15 @@ fn effects(timeline: &Timeline) -> Option<String> {
     })
 }
 
-/// Returns sentences on what ran out, who waited for it, and what added to the load.
+/// Returns sentences on what ran out, who waited for it, how requests failed, and what added to the load.
 fn mechanism(timeline: &Timeline, otherwise: String) -> Vec<String> {
     let mut diagnosis = diagnose(&scope(timeline, None));
     diagnosis.exhausted.extend(diagnosis.exhausted.is_empty().then_some(otherwise));
     let mut sentences: Vec<String> = diagnosis.exhausted.into_iter().take(MAX_NAMED).collect();
     sentences.extend(diagnosis.waiting.into_iter().take(MAX_NAMED));
+    let reasons = FailureReason::ALL.into_iter().map(|reason| (rate(timeline, reason.metric().name), reason));
+    let commonest = reasons.filter(|(rate, _)| *rate > 0.0).max_by(|a, b| a.0.total_cmp(&b.0));
+    sentences.extend(commonest.map(|(_, reason)| tr!("The most common error was “{}”.", reason.label())));
     let (requests, repeats) = (rate(timeline, "arrivals"), rate(timeline, "retries") + rate(timeline, "hedges"));
     if repeats > MIN_AMPLIFICATION * requests {
         let [repeats, requests] = [repeats, requests].map(|rate| fixed(rate, 0));

@@ -31,7 +31,7 @@ pub fn panel(scope: &Scope) -> Panel {
             None if failures > 0 => format_percent(error_rate),
             None => "–".to_owned(),
         };
-        Bar::new(Label::new(&**name), error_rate, Hue::Bad, text)
+        Bar::new(Label::new(&**name), error_rate, Hue::Series(0).bad_if(failures > 0), text)
     };
     let bars = Widget::Bars(with_metrics(types).map(bar).collect());
     Panel::new("request-types", PanelPriority::Overview, "Request types", tr!("Errors · mean latency"), bars)
