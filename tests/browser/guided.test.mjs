@@ -71,6 +71,7 @@ test("a challenge is solved by hand, and the gallery shows it", async (t) => {
   await button(page, "Test it").click();
   await page.getByText(/^Solved, here and in 4 more runs: .*least-connections/).waitFor({ timeout: 90_000 });
   await page.getByRole("link", { name: "All scenarios" }).click();
+  await page.locator("summary", { hasText: "Side trips" }).click();
   await page.locator('.card[data-name="balancing"]').getByText("★ challenge solved").waitFor();
 });
 

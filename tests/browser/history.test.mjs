@@ -92,9 +92,9 @@ test("the next lesson, a pasted link and a file each add one history entry", asy
   const other = await stage.open(t, await fragment(page));
   await titled(other, "My town · Faultline");
 
-  for (const name of ["raft", "shared-state", "one-computer"]) {
+  for (const title of ["Raft consensus", "Shared state and the CAP theorem", "What is a distributed system?"]) {
     await page.goBack();
-    await showing(page, name);
+    await titled(page, `${title} · Faultline`);
   }
 });
 

@@ -238,7 +238,7 @@ fn a_type_that_fails_more_is_not_faster_even_if_the_others_gain() {
         .replace("rate = 100", r#"rate = 100, mix = "browse, checkout 20%""#)
         .replace(r#""db"], call = {}"#, r#""db"], call = { types = "checkout", max_pending = 0 }"#)
         .replace(r#""sql-database""#, r#""sql-database", cores = 100, service_time.exponential.mean = "2s""#);
-    let player = compare(&shop, &[("api to db.call.max_in_flight", Value::Number(1.0))], 20);
+    let player = compare_texts(&shop, &shop.replace("max_pending = 0", "max_pending = 0, max_in_flight = 1"), 20);
     let marks = ["Error rate of browse", "Error rate of checkout", "Latency p99 of checkout"]
         .map(|name| row(&player, name).is_better);
     assert!(marks[0] == Some(true) && marks[1] == Some(false) && marks[2] != Some(true), "{marks:?}");
