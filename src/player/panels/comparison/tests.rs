@@ -282,6 +282,14 @@ fn the_report_opens_with_the_cause_and_leaves_gaps_empty() {
 }
 
 #[test]
+fn the_report_does_not_call_a_starting_node_down() {
+    let shop = SHOP.replace(r#""sql-database""#, r#""sql-database", startup = "30s""#);
+    let report =
+        compare(&format!(r#"{shop}events = [{{ at = "2s", then = [{{ add.what = "db" }}] }}]"#), &[], 3).report("");
+    assert!(report.contains("db had 1 of 2 nodes still starting") && !report.contains("nodes down"), "{report}");
+}
+
+#[test]
 fn an_added_component_is_one_change() {
     let cached = SHOP
         .replace(r#"  { name = "db""#, r#"  { name = "cache", kind = "cache" }, { name = "db""#)

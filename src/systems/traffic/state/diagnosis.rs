@@ -13,10 +13,14 @@ pub fn diagnose(scope: &Scope) -> Diagnosis {
     let nodes = |group: usize| world.members(group).iter().filter_map(|id| world.node(*id));
     let mut diagnosis = Diagnosis::default();
     for group in scope.groups() {
-        let down = nodes(group).filter(|node| node.status != Status::Up).count();
+        let (name, count) = (world.group_name(group as u32), nodes(group).count());
+        let starting = nodes(group).filter(|node| node.status == Status::Starting).count();
+        let down = nodes(group).filter(|node| node.status != Status::Up).count() - starting;
         if down > 0 {
-            let (name, count) = (world.group_name(group as u32), nodes(group).count());
             diagnosis.exhausted.push(tr!("{name} had {down} of {count} nodes down."));
+        }
+        if starting > 0 {
+            diagnosis.exhausted.push(tr!("{name} had {starting} of {count} nodes still starting."));
         }
     }
     for load in group_loads(scope).iter().filter(|load| load.total() >= SATURATION_THRESHOLD) {

@@ -111,7 +111,7 @@ fn SelectionForm() -> Html {
                 </h3>
                 { fault_buttons(&session, timed_faults(&player, Target::Link(a, b))) }
                 if is_shared {
-                    <p class="about">{ lang.text(&tr!("“{from}” spreads its requests over all its arrows, which share these call settings.")) }</p>
+                    <p class="about">{ lang.text(&tr!("All arrows of “{from}” have the same timeout, retries and policy.")) }</p>
                 }
                 { rows.contents(&form) }
             </section>
