@@ -7,6 +7,7 @@
 use std::hash::Hash;
 use std::rc::Rc;
 
+use crate::model::user_text::name_error;
 use crate::model::{Metric, Settings, Unit};
 use crate::sim::{Digest, FieldKind, FieldType, PlainNumber, RngStream, Value};
 
@@ -14,7 +15,6 @@ use super::request::RequestMeta;
 
 /// The maximum number of types in a document.
 pub const MAX_TYPES: usize = METRICS.len();
-const MAX_NAME_CHARS: usize = 40;
 /// The types that every design has.
 pub const READ: &str = "read";
 pub const WRITE: &str = "write";
@@ -64,12 +64,7 @@ pub fn metric_unit(name: &str) -> Option<Unit> {
 }
 
 fn parse_name(name: &str) -> Result<Rc<str>, String> {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    if name.len() > MAX_NAME_CHARS || !name.chars().all(is_allowed) {
-        let name: String = name.chars().take(MAX_NAME_CHARS).collect();
-        return Err(tr!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", name));
-    }
-    Ok(name.into())
+    name_error(name).map_or_else(|| Ok(name.into()), Err)
 }
 
 /// Splits a list into its entries.
@@ -193,9 +188,12 @@ pub struct TypeFilter(pub Vec<Rc<str>>);
 
 impl TypeFilter {
     pub fn carries(&self, names: &TypeNames, meta: &RequestMeta) -> bool {
+        if self.0.is_empty() {
+            return true;
+        }
         let own = type_of(names, meta).map(|(name, _)| name);
         let access = if meta.write.0 { WRITE } else { READ };
-        self.0.is_empty() || self.0.iter().any(|name| Some(name) == own || **name == *access)
+        self.0.iter().any(|name| Some(name) == own || **name == *access)
     }
 }
 

@@ -21,6 +21,7 @@ mod registry;
 mod role;
 pub mod state;
 mod timer;
+pub(crate) mod user_text;
 mod verdict;
 mod wire;
 

@@ -1,6 +1,6 @@
-//! The size limits of a document, and the syntax of its names.
+//! The size limits of a document.
 
-use super::problem::excerpt;
+pub(crate) use crate::model::user_text::name_error;
 
 /// The maximum size of a document, in bytes. A document that exceeds it is rejected.
 pub const MAX_DOCUMENT_BYTES: usize = 262_144;
@@ -24,10 +24,3 @@ pub const MAX_PROCESS_NAME_CHARS: usize = 160;
 pub const MAX_CODE_NODES: u32 = 64;
 /// The maximum number of seeds on which an exercise is checked.
 pub const MAX_SEEDS: u32 = 1_000;
-
-/// Returns an error message if a name is invalid.
-pub(crate) fn name_error(name: &str) -> Option<String> {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    let is_invalid = name.is_empty() || name.len() > 40 || !name.chars().all(is_allowed);
-    is_invalid.then(|| tr!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", excerpt(name)))
-}

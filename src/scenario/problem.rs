@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+pub(super) use crate::model::user_text::excerpt;
+use crate::model::user_text::sanitize;
 pub use crate::sim::is_invisible;
 use crate::sim::nearest_hint;
 
@@ -68,25 +70,6 @@ impl Problem {
         }
         Problem::of(ProblemKind::UnknownName, path, message)
     }
-}
-
-/// Shortens untrusted text for quoting in a message.
-pub(super) fn excerpt(text: &str) -> String {
-    sanitize(text, 60)
-}
-
-/// Truncates text to a number of characters and replaces invisible ones.
-fn sanitize(text: &str, max_chars: usize) -> String {
-    let mut chars = text.chars().map(|c| match c {
-        '\n' | '\t' => ' ',
-        c if is_invisible(c) => '\u{fffd}',
-        c => c,
-    });
-    let mut text: String = chars.by_ref().take(max_chars).collect();
-    if chars.next().is_some() {
-        text.push('…');
-    }
-    text
 }
 
 impl fmt::Display for Problem {

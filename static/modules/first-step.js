@@ -66,14 +66,6 @@ function moveFocus(early, index) {
     if (early.isConnected || !answer) return;
     observer.disconnect();
     answer.focus({ preventScroll: true });
-    // The app focuses its page as it starts, which may come later. A click on the page is the reader's own.
-    const reclaim = (/** @type {FocusEvent} */ event) => {
-      if (event.target instanceof Element && event.target.matches(".page")) answer.focus({ preventScroll: true });
-    };
-    document.addEventListener("focusin", reclaim, { once: true });
-    for (const type of ["pointerdown", "keydown"]) {
-      document.addEventListener(type, () => document.removeEventListener("focusin", reclaim), { once: true, capture: true });
-    }
   });
   observer.observe(document.body, { childList: true, subtree: true });
 }

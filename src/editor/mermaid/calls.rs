@@ -137,7 +137,7 @@ impl Design {
 
     /// Returns whether a call can be optional or asynchronous. A cache lookup always is the first, and a job the second.
     pub fn has_mode(&self, call: &Call) -> bool {
-        matches!(self.groups[call.from].kind, Kind::Service | Kind::Worker | Kind::External)
+        self.groups[call.from].kind.has_call_settings()
             && !matches!(self.groups[call.to].kind, Kind::Cache | Kind::Queue)
     }
 

@@ -2,6 +2,7 @@
 
 use crate::common::calls::service_name;
 use crate::editor::{PALETTE, Preset};
+use crate::model::CallRole;
 
 use super::arrows::{ArrowGuess, Mode};
 use super::flowchart::{Edge, Flowchart, Heads, Shape};
@@ -49,7 +50,11 @@ impl Kind {
     }
 
     pub(super) fn has_routes(self) -> bool {
-        matches!(self, Kind::Clients | Kind::Balancer | Kind::Limiter)
+        CallRole::of(self.preset().kind).has_routes()
+    }
+
+    pub(super) fn has_call_settings(self) -> bool {
+        CallRole::of(self.preset().kind).has_call_settings()
     }
 
     pub(super) fn max_replicas(self) -> u32 {
@@ -114,9 +119,9 @@ const PASSIVE_WORDS: &str = "prometheus grafana loki tempo jaeger zipkin kibana 
                              metric tracing exporter zookeeper etcd patroni autoscaler hpa configmap argo argocd jenkins \
                              terraform velero flagd dlq";
 /// Pairs of words that do the same.
-const DIRECTORY_PHRASES: [&str; 4] = ["scaling group", "autoscaling group", "target group", "service registry"];
+const DIRECTORY_PHRASES: [&str; 3] = ["scaling group", "target group", "service registry"];
 const PASSIVE_PHRASES: [&str; 2] = ["control plane", "dead letter"];
-const CLIENT_PHRASES: [&str; 3] = ["load generator", "load tester", "load test"];
+const CLIENT_PHRASES: [&str; 2] = ["load generator", "load test"];
 const REGION_WORDS: &str = "region datacenter datacentre us usa eu uk ap apac emea asia europe america australia east west \
                             eastus westus westeurope northeurope virginia ohio oregon ireland frankfurt london tokyo \
                             singapore sydney mumbai";

@@ -178,7 +178,7 @@ fn write_call(tree: &mut Tree, design: &Design, routing: &Routing, index: usize)
     add_call(tree, &from.name, &to.name);
     let Some(link) = link_index(tree, &from.name, &to.name) else { return };
     let mut set = |setting: &str, value: Tree| path::set(tree, &format!("links[{link}].call.{setting}"), value);
-    let has_settings = matches!(from.kind, Kind::Service | Kind::Worker | Kind::External);
+    let has_settings = from.kind.has_call_settings();
     if !route.types.is_empty() {
         let names: Vec<&str> = route.types.iter().map(|request_type| &*routing.types[*request_type].name).collect();
         set("types", text(&names.join(", ")));

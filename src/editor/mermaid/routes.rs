@@ -17,14 +17,12 @@ const READS_PER_WRITE: f64 = 4.0;
 /// Indices into [`Routing::types`]. `None` stands for the requests without a type, such as a worker's.
 type Arrivals = Vec<Option<usize>>;
 
-#[derive(Clone, Default)]
 pub struct Route {
     /// Empty for all types.
     pub types: Vec<usize>,
     pub share: Option<f64>,
 }
 
-#[derive(Default)]
 pub struct Routing {
     pub types: Vec<Endpoint>,
     /// One for each call.

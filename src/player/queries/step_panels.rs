@@ -14,7 +14,7 @@ const CHART_PANEL: &str = "chart";
 /// The colors of a chart's lines. None is that of a fault, because a line may show goodput.
 const LINE_HUES: [Hue; 5] = [Hue::Series(0), Hue::Series(3), Hue::Series(2), Hue::Series(1), Hue::Series(4)];
 
-/// Where a step has its panels.
+/// The position of a step's panels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PanelPlace {
     Beside,

@@ -31,7 +31,7 @@ impl Hash for Routes {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// Where one request may go.
+/// The servers that may take one request.
 pub struct Destination {
     /// `None` stands for all backends.
     servers: Option<Vec<NodeId>>,

@@ -6,8 +6,8 @@ use yew::prelude::*;
 use crate::player::Player;
 use crate::ui::browser::dom;
 use crate::ui::hooks::{
-    ScrollTarget, Tab, use_autofocus, use_document_theme, use_document_title, use_focus_recovery, use_language,
-    use_layout, use_selector, use_shortcuts, use_stage, use_tab_follows_player,
+    ScrollTarget, Tab, use_document_theme, use_document_title, use_focus_recovery, use_language, use_layout,
+    use_selector, use_shortcuts, use_stage, use_tab_follows_player,
 };
 
 use super::code::CodeWorkspace;
@@ -51,7 +51,12 @@ fn PageLayout() -> Html {
     let (page, lesson, details) = (use_node_ref(), use_node_ref(), use_node_ref());
 
     // The page itself is focusable, so shortcuts work from the start and after a click on empty space.
-    use_autofocus(&page);
+    // An answer that was focused on the loading screen keeps the focus.
+    use_effect_with(page.clone(), |page| {
+        if dom::focused_element().is_none() {
+            dom::focus_ref(page);
+        }
+    });
     use_panel_scrolling(&lesson, &details);
     use_document_theme();
 

@@ -2,7 +2,7 @@
 
 use crate::common::failure::FailureReason;
 use crate::common::request_type::with_metrics;
-use crate::model::state::diagnose;
+use crate::model::state::{diagnose, format_percent};
 use crate::player::queries::outcome::format_seconds;
 use crate::player::queries::state_view::scope;
 use crate::sim::{Micros, fixed};
@@ -22,7 +22,7 @@ const MAX_NAMED: usize = 4;
 pub fn explain(sides: [&Timeline; 2]) -> Vec<String> {
     let Some((effects_a, effects_b)) = effects(sides[0]).zip(effects(sides[1])) else { return Vec::new() };
     let now = format_seconds(sides[0].now());
-    let fault = events::faults(sides[0]).into_iter().min_by_key(|(at, _)| *at);
+    let fault = events::first_fault(sides[0]);
     let mut before =
         Vec::from_iter(fault.map(|(at, text)| tr!("The incident begins at {}: {text}.", format_seconds(at))));
     before.push(tr!("In A at {now}, {effects_a}."));
@@ -39,26 +39,23 @@ fn rate(timeline: &Timeline, metric: &str) -> f64 {
     timeline.run().metrics.recent(metric, Stat::Rate, WINDOW).unwrap_or(0.0)
 }
 
-fn percent(share: f64) -> String {
-    format!("{}%", fixed(100.0 * share, 0))
-}
-
 /// Returns a clause with the share of requests that failed, by type, and the latency of the others.
 fn effects(timeline: &Timeline) -> Option<String> {
     if !timeline.document().has_calls() || timeline.run().metrics.total("arrivals").is_none() {
         return None;
     }
-    let error_rate = |failed: f64, succeeded: f64| (failed + succeeded > 0.0).then(|| failed / (failed + succeeded));
+    let error_rate =
+        |failed: f64, succeeded: f64| (failed + succeeded > 0.0).then(|| (failed / (failed + succeeded)) as f32);
     let failed = rate(timeline, "refused") + rate(timeline, "abandoned");
     let Some(overall) = error_rate(failed, rate(timeline, "sojourn")) else { return Some(tr!("no request ended")) };
     let types = timeline.document().request_types();
     let by_type = with_metrics(&types).filter_map(|(name, metrics)| {
         let share = error_rate(rate(timeline, metrics.failures.name), rate(timeline, metrics.latency.name))?;
-        (types.len() <= MAX_NAMED || share > 0.0).then(|| format!("{name} {}", percent(share)))
+        (types.len() <= MAX_NAMED || share > 0.0).then(|| format!("{name} {}", format_percent(share)))
     });
     let errors = match by_type.take(MAX_NAMED).collect::<Vec<_>>().join(", ") {
-        by_type if by_type.is_empty() || overall == 0.0 => tr!("{} of the requests failed", percent(overall)),
-        by_type => tr!("{} of the requests failed ({by_type})", percent(overall)),
+        by_type if by_type.is_empty() || overall == 0.0 => tr!("{} of the requests failed", format_percent(overall)),
+        by_type => tr!("{} of the requests failed ({by_type})", format_percent(overall)),
     };
     Some(match timeline.run().metrics.recent("sojourn", Stat::Mean, WINDOW).filter(|_| overall < 1.0) {
         Some(mean) => tr!("{errors}, and a success took {} ms on average", fixed(mean / 1e3, 0)),
@@ -66,7 +63,7 @@ fn effects(timeline: &Timeline) -> Option<String> {
     })
 }
 
-/// Returns sentences on what ran out, who waited for it, how requests failed, and what added to the load.
+/// Returns sentences on the exhausted resources, the waiting callers, the most common error and the retries.
 fn mechanism(timeline: &Timeline, otherwise: String) -> Vec<String> {
     let mut diagnosis = diagnose(&scope(timeline, None));
     diagnosis.exhausted.extend(diagnosis.exhausted.is_empty().then_some(otherwise));

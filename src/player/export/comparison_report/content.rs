@@ -39,7 +39,7 @@ pub(super) fn write(sides: [&Timeline; 2], outcome: &Outcome, snapshot: Snapshot
     section(tr!("Reproduce"), reproduction(sides, base_url));
 
     let [a, b] = sides.map(BaselineRun::from_timeline);
-    let first_fault = events::faults(sides[0]).into_iter().min_by_key(|(at, _)| *at).map(|(_, text)| text);
+    let first_fault = events::first_fault(sides[0]).map(|(_, text)| text);
     let subject = first_fault.filter(|_| b.document.title == DEFAULT_TITLE).unwrap_or_else(|| b.document.title.clone());
     let title = match a.document.title == b.document.title {
         true => tr!("{}: before and after", subject),
