@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use crate::ui::hooks::use_language;
 
-#[derive(Properties, PartialEq)]
+#[derive(Clone, Properties, PartialEq)]
 pub struct ButtonProps {
     /// Rendered before the children.
     #[prop_or_default]
@@ -55,4 +55,18 @@ pub fn Button(props: &ButtonProps) -> Html {
             { props.children.clone() }
         </button>
     }
+}
+
+/// A button whose action reads a form. A field reports its change when it loses the focus, and Yew can deliver the click
+/// before it has rendered that change. So the action runs after the next render.
+#[component]
+pub fn FormButton(props: &ButtonProps) -> Html {
+    let click = use_state(|| None);
+    let (action, onclick) = (props.onclick.clone(), click.setter().to_callback().reform(Some));
+    use_effect_with((*click).clone(), move |click: &Option<MouseEvent>| {
+        if let Some(event) = click {
+            action.emit(event.clone());
+        }
+    });
+    html! { <Button {onclick} ..props.clone() /> }
 }

@@ -9,7 +9,7 @@ mod prose;
 mod seek_progress;
 mod select;
 
-pub use button::Button;
+pub use button::{Button, FormButton};
 pub use dialog::Dialog;
 pub use field::{Field, Parameters};
 pub use icon::IconImage;

@@ -8,7 +8,7 @@ use crate::player::{ExportFormat, Player, Severity};
 use crate::scene::svg::{SVG_FRAME_RATE, StillFrame};
 use crate::ui::browser::url;
 use crate::ui::canvas::export::{self, ANIMATION_SIZE, AnimationFormat};
-use crate::ui::components::widgets::{Button, Select, options};
+use crate::ui::components::widgets::{FormButton, Select, options};
 use crate::ui::hooks::{UpdateField, use_language, use_session_handle};
 use crate::ui::i18n::Language;
 use crate::ui::session::Session;
@@ -179,7 +179,7 @@ fn export_button(session: &Session, lang: Language, clip: &Clip, format: Animati
             session.notify(Severity::Warn, message);
         }
     };
-    html! { <Button text={tr!("Download {}", format.name())} {onclick} /> }
+    html! { <FormButton text={tr!("Download {}", format.name())} {onclick} /> }
 }
 
 /// Returns the URL that plays the clip in the app.

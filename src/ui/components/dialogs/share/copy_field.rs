@@ -5,7 +5,7 @@ use yew::platform::spawn_local;
 use yew::prelude::*;
 
 use crate::ui::browser::clipboard;
-use crate::ui::components::widgets::Button;
+use crate::ui::components::widgets::FormButton;
 use crate::ui::hooks::use_language;
 
 #[derive(Properties, PartialEq)]
@@ -50,7 +50,7 @@ pub fn CopyField(CopyFieldProps { name, label, button, text, button_ref }: &Copy
     html! {
         <div class="row copied">
             <input ref={input} id={format!("link-{name}")} readonly=true aria-label={lang.attr(label)} value={text} />
-            <Button id={format!("copy-{name}")} node_ref={button_ref} text={button} {onclick} />
+            <FormButton id={format!("copy-{name}")} node_ref={button_ref} text={button} {onclick} />
         </div>
     }
 }

@@ -1,6 +1,6 @@
 //! Makes an animated SVG in the background.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use base64::Engine;
@@ -12,7 +12,7 @@ use yew::prelude::*;
 use crate::player::{Animation, Player, Severity, SvgRecorder};
 use crate::scene::svg::StillFrame;
 use crate::ui::browser::download;
-use crate::ui::components::widgets::Button;
+use crate::ui::components::widgets::FormButton;
 use crate::ui::hooks::{use_language, use_session_handle};
 use crate::ui::i18n::Language;
 use crate::ui::session::Session;
@@ -50,7 +50,7 @@ impl SvgFile {
             SvgFile::Recording => session.notify(Severity::Quiet, "The animation is still being drawn."),
             SvgFile::Failed(message) => session.notify(Severity::Warn, message),
         };
-        html! { <Button id="download-svg" {text} {onclick} disabled={!matches!(self, SvgFile::Ready(_))} /> }
+        html! { <FormButton id="download-svg" {text} {onclick} disabled={!matches!(self, SvgFile::Ready(_))} /> }
     }
 }
 
@@ -63,41 +63,43 @@ where
 {
     let lang = use_language();
     let session = use_session_handle();
-    let file = use_state_eq(|| SvgFile::Recording);
-    let set_file = file.setter();
-    use_effect_with(key, move |_| {
+    // Each key has its own cell, so that no render offers the file of an earlier one.
+    let file = use_memo(key, |_| RefCell::new(SvgFile::Recording));
+    let (cell, render) = (file.clone(), use_force_update());
+    use_effect_with(Rc::as_ptr(&file), move |_| {
         let is_canceled = Rc::new(Cell::new(false));
         let recorder = animation(&session.player()).map(|animation| SvgRecorder::new(animation, None, still));
-        set_file.set(SvgFile::Recording);
-        spawn_local(record(recorder, lang, is_canceled.clone(), set_file));
+        let recording = record(recorder, lang, is_canceled.clone());
+        spawn_local(async move {
+            if let Some(file) = recording.await {
+                cell.replace(file);
+                render.force_update();
+            }
+        });
         move || is_canceled.set(true)
     });
-    (*file).clone()
+    file.borrow().clone()
 }
 
-async fn record(
-    recorder: Result<SvgRecorder, String>,
-    lang: Language,
-    is_canceled: Rc<Cell<bool>>,
-    set_file: UseStateSetter<SvgFile>,
-) {
+/// Returns `None` if it was canceled.
+async fn record(recorder: Result<SvgRecorder, String>, lang: Language, is_canceled: Rc<Cell<bool>>) -> Option<SvgFile> {
     let mut recorder = match recorder {
         Ok(recorder) => recorder,
-        Err(message) => return set_file.set(SvgFile::Failed(message)),
+        Err(message) => return Some(SvgFile::Failed(message)),
     };
     let mut slice_end = 0.0;
     loop {
         if js_sys::Date::now() > slice_end {
             TimeoutFuture::new(0).await;
             if is_canceled.get() {
-                return;
+                return None;
             }
             slice_end = js_sys::Date::now() + SLICE_MS;
         }
         match recorder.advance(&|text| lang.translate(text)) {
             Ok(true) => {}
-            Ok(false) => return set_file.set(SvgFile::Ready(recorder.finish().into())),
-            Err(error) => return set_file.set(SvgFile::Failed(error.to_string())),
+            Ok(false) => return Some(SvgFile::Ready(recorder.finish().into())),
+            Err(error) => return Some(SvgFile::Failed(error.to_string())),
         }
     }
 }
