@@ -9,6 +9,8 @@ const ASYNCHRONOUS_WORDS: &str =
 const READ_WORDS: &str = "read select 读 読み";
 const WRITE_WORDS: &str = "write insert update upsert 写 書き";
 const WRITE_METHODS: &str = "post put patch delete";
+/// The labels of arrows that monitor, deploy or configure.
+const CONTROL_WORDS: &str = "health healthcheck heartbeat scrape metric telemetry control deploy provision 监控 監視";
 /// Words that describe any call, or the protocol of one.
 const PLAIN_WORDS: &str = "http https grpc rpc rest graphql tcp udp tls mtls ssl ws wss websocket json sql jdbc amqp api port \
                            call request use query queries send forward proxy route traffic round robin get cache miss on \
@@ -25,10 +27,16 @@ pub enum Mode {
     Asynchronous,
 }
 
-#[cfg(target_arch = "wasm32")]
-impl Mode {
-    pub const ALL: [Mode; 3] = [Mode::Required, Mode::Optional, Mode::Asynchronous];
-    pub const TITLES: [&str; 3] = ["Required", "Optional", "Asynchronous"];
+/// What becomes of an arrow.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Direction {
+    /// The kinds and places of its ends decide.
+    #[default]
+    Inferred,
+    /// A call as drawn, which wins over the other arrows of a cycle.
+    Drawn,
+    Reversed,
+    Removed,
 }
 
 /// A path such as `POST /checkout`.
@@ -43,6 +51,7 @@ pub struct Endpoint {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ArrowGuess {
     pub mode: Mode,
+    pub direction: Direction,
     pub share: Option<f64>,
     pub endpoints: Vec<Endpoint>,
     pub reads: bool,
@@ -94,7 +103,11 @@ impl ArrowGuess {
             || paths.iter().any(|path| path.len() > 1)
             || !has_other_script && words(&rest).iter().all(is_plain);
         let endpoints = paths.iter().filter_map(endpoint).collect();
-        ArrowGuess { mode, share, endpoints, reads, writes, is_fallback, unknown: (!is_understood).then_some(label) }
+        // "HTTP + health checks" carries requests too.
+        let is_control = has_word(&rest, CONTROL_WORDS) && paths.is_empty() && !words(&rest).iter().any(is_plain);
+        let direction = if is_control { Direction::Removed } else { Direction::Inferred };
+        let unknown = (!is_understood).then_some(label);
+        ArrowGuess { mode, direction, share, endpoints, reads, writes, is_fallback, unknown }
     }
 
     /// Adds what another arrow between the same nodes says.

@@ -1,16 +1,19 @@
 //! Turns a flowchart's edges into calls. People draw replies, data flow and plain lines, whereas a call runs from a
 //! caller to a callee and never in a cycle. Every edge that is not taken as drawn gets a note.
 
-use crate::common::calls::why_cannot_call;
+use crate::common::calls::{service_name, why_cannot_call};
 use crate::editor::Preset;
 use crate::model::find_kind;
 use crate::sim::CompactSort;
 
-use super::arrows::{ArrowGuess, Mode};
+use super::arrows::{ArrowGuess, Direction, Mode};
+use super::corrections::Correction;
+use super::counts::Count;
 use super::flowchart::{Flowchart, Heads};
-use super::guesses::{Guesses, Kind, are_different_products};
+use super::guesses::Guesses;
+use super::kinds::{Kind, are_different_products};
 use super::notes::{Note, NoteKind};
-use super::words::{has_word, is_listed, unique_name};
+use super::words::{COPY_WORDS, has_word, is_listed, unique_name};
 
 /// The words that name a database's role, which no longer fit once its replicas have joined its group.
 const PRIMARY_WORDS: &str = "primary master main leader writer";
@@ -28,6 +31,8 @@ pub struct Group {
     pub count: u32,
     /// The subgraph of each replica's region, round-robin.
     pub regions: Vec<usize>,
+    /// As in [`NodeGuess`](super::guesses::NodeGuess).
+    pub pools: Option<bool>,
     pub line: usize,
 }
 
@@ -75,8 +80,9 @@ impl Design {
             title: guess.title.clone(),
             kind: guess.kind.role(),
             preset: guess.kind.preset(),
-            count: guess.count.unwrap_or(default_count(guess.kind)).min(guess.kind.max_replicas()),
+            count: guess.count.map_or(default_count(guess.kind), Count::replicas).min(guess.kind.max_replicas()),
             regions: region_of(index).into_iter().collect(),
+            pools: guess.pools,
             line: flowchart.nodes[index].line,
         });
         let names =
@@ -86,8 +92,15 @@ impl Design {
 
         for (group, guess) in guesses.nodes.iter().enumerate() {
             let Group { count, line, .. } = design.groups[group];
-            if guess.count > Some(count) {
-                design.note(line, NoteKind::FewerReplicas(design.title(group), count));
+            let title = design.title(group);
+            match guess.count.filter(|_| !guess.is_passive) {
+                Some(Count::Several) => {
+                    design.note(line, NoteKind::SeveralReplicas(title, count), &[Correction::Single(group)]);
+                }
+                Some(Count::Exactly(drawn)) if drawn > count => {
+                    design.note(line, NoteKind::FewerReplicas(title, count), &[]);
+                }
+                _ => {}
             }
         }
         let edges = flowchart.edges.iter().enumerate();
@@ -95,16 +108,24 @@ impl Design {
             .map(|(source, edge)| Edge { from: edge.from, to: edge.to, heads: edge.heads, line: edge.line, source })
             .collect();
         let mut removed = design.remove_passive(guesses, &mut edges);
-        removed.extend(design.merge_replicas(&mut edges));
+        let is_removed = |edge: &mut Edge| guesses.arrows[edge.source].direction == Direction::Removed;
+        for Edge { from, to, line, source, .. } in edges.extract_if(.., is_removed) {
+            let note = NoteKind::Removed(design.title(from), design.title(to));
+            design.note(line, note, &[Correction::Direction(source, Direction::Drawn)]);
+        }
+        removed.extend(design.merge_replicas(guesses, &mut edges));
         let depths = design.depths(&edges);
         // Of the arrows in a cycle, the one that is considered last is dropped.
-        let mut order: Vec<(bool, &Edge)> =
-            edges.iter().map(|edge| (has_word(&flowchart.edges[edge.source].label, REPLY_WORDS), edge)).collect();
-        order.compact_sort_by_key(|(is_reply, edge)| (*is_reply, edge.heads != Heads::One, depths[edge.from]));
+        let rank = |edge: &Edge| match guesses.arrows[edge.source].direction {
+            Direction::Inferred => 1 + u8::from(has_word(&flowchart.edges[edge.source].label, REPLY_WORDS)),
+            _ => 0,
+        };
+        let mut order: Vec<(u8, &Edge)> = edges.iter().map(|edge| (rank(edge), edge)).collect();
+        order.compact_sort_by_key(|(rank, edge)| (*rank, edge.heads != Heads::One, depths[edge.from]));
         for (_, edge) in order {
             design.add_edge(edge, &guesses.arrows[edge.source], &edges, &depths);
         }
-        design.complete(&removed);
+        design.complete(guesses, &removed);
         design.note_arrows();
         design.calls.compact_sort_by_key(|call| call.line);
         design
@@ -157,7 +178,7 @@ impl Design {
     fn remove_passive(&mut self, guesses: &Guesses, edges: &mut Vec<Edge>) -> Vec<usize> {
         let passive: Vec<usize> = (0..guesses.nodes.len()).filter(|node| guesses.nodes[*node].is_passive).collect();
         for node in passive.iter().copied() {
-            self.note(self.groups[node].line, NoteKind::Passive(self.title(node)));
+            self.note(self.groups[node].line, NoteKind::Passive(self.title(node)), &[Correction::Passive(node, false)]);
             let is_joined = |edge: &&Edge| guesses.nodes[node].is_directory && edge.heads == Heads::One;
             let mut joined = Vec::new();
             // A database that reports to its directory does not call the other databases.
@@ -182,26 +203,53 @@ impl Design {
             let note = match call.arrow.mode {
                 Mode::Optional if self.has_mode(&call) => Some(NoteKind::Optional(from, to)),
                 Mode::Asynchronous if self.has_mode(&call) => Some(NoteKind::Asynchronous(from, to)),
-                _ => call.arrow.unknown.map(|label| NoteKind::UnknownLabel(from, to, label)),
+                _ => call.arrow.unknown.clone().map(|label| NoteKind::UnknownLabel(from, to, label)),
             };
-            self.notes.extend(note.map(|kind| Note { line: call.line, kind }));
+            let (Some(note), Some(edge)) = (note, call.source) else { continue };
+            let modes = [Mode::Required, Mode::Optional, Mode::Asynchronous].into_iter();
+            let modes = modes.filter(|mode| *mode != call.arrow.mode && self.has_mode(&call));
+            let mut corrections: Vec<_> = modes.map(|mode| Correction::Mode(edge, mode)).collect();
+            corrections.push(Correction::Direction(edge, Direction::Removed));
+            self.note(call.line, note, &corrections);
         }
     }
 
-    /// Makes each database that another points to a replica in that one's group. Returns those databases.
-    fn merge_replicas(&mut self, edges: &mut Vec<Edge>) -> Vec<usize> {
-        let mut replicas = Vec::new();
-        let is_replication = |groups: &[Group], edge: &Edge| {
-            let ends = [&groups[edge.from], &groups[edge.to]];
-            let is_copy = has_word(&ends[1].title, "replica slave standby secondary");
-            let is_likely = edge.heads != Heads::None && !are_different_products(&ends[0].title, &ends[1].title);
-            let are_both = |kind| ends.iter().all(|end| end.kind == kind);
-            edge.from != edge.to
-                && (are_both(Kind::Cache) && is_copy || are_both(Kind::Database) && (is_copy || is_likely))
+    /// Returns a primary, a store that is its replica, and the line that shows it: that of an arrow between the two, or
+    /// of a database whose name and callers are those of an earlier one.
+    fn find_replica(&self, guesses: &Guesses, edges: &[Edge]) -> Option<(usize, usize, usize)> {
+        let are_both = |pair: [usize; 2], kind| {
+            pair[0] != pair[1]
+                && pair.iter().all(|end| self.groups[*end].kind == kind)
+                && !guesses.nodes[pair[1]].is_separate
         };
-        while let Some(index) = edges.iter().position(|edge| is_replication(&self.groups, edge)) {
-            let Edge { from: primary, to: replica, line, .. } = edges[index];
-            self.note(line, NoteKind::Replica(self.title(replica), self.title(primary)));
+        let is_replication = |edge: &&Edge| {
+            let (pair, titles) = ([edge.from, edge.to], [edge.from, edge.to].map(|end| &self.groups[end].title));
+            let is_copy = has_word(titles[1], COPY_WORDS);
+            let is_likely = edge.heads != Heads::None && !are_different_products(titles[0], titles[1]);
+            are_both(pair, Kind::Cache) && is_copy || are_both(pair, Kind::Database) && (is_copy || is_likely)
+        };
+        let callers = |store: usize| edges.iter().filter(move |edge| edge.to == store).map(|edge| edge.from);
+        let is_sibling = |pair: &[usize; 2]| {
+            let [first, second] = pair.map(|store| &self.groups[store]);
+            are_both(*pair, Kind::Database)
+                && first.title.is_ascii()
+                && !has_word(&first.title, "shard partition")
+                && service_name(&first.name) == service_name(&second.name)
+                && callers(pair[0]).next().is_some()
+                && callers(pair[1]).next().is_some()
+                && callers(pair[0]).all(|caller| callers(pair[1]).any(|other| other == caller))
+        };
+        let mut pairs = (0..self.groups.len()).flat_map(|second| (0..second).map(move |first| [first, second]));
+        let by_arrow = edges.iter().find(is_replication).map(|edge| (edge.from, edge.to, edge.line));
+        by_arrow.or_else(|| pairs.find(is_sibling).map(|[first, second]| (first, second, self.groups[second].line)))
+    }
+
+    /// Moves each replica of a store into that one's group. Returns the replicas.
+    fn merge_replicas(&mut self, guesses: &Guesses, edges: &mut Vec<Edge>) -> Vec<usize> {
+        let mut replicas = Vec::new();
+        while let Some((primary, replica, line)) = self.find_replica(guesses, edges) {
+            let note = NoteKind::Replica(self.title(replica), self.title(primary));
+            self.note(line, note, &[Correction::Separate(replica)]);
             let regions_of = |group: &Group| group.regions.iter().cycle().take(group.count as usize).copied().collect();
             let regions: [Vec<usize>; 2] = [primary, replica].map(|end| regions_of(&self.groups[end]));
             let count = (self.groups[primary].count + self.groups[replica].count).min(Kind::Database.max_replicas());
@@ -241,17 +289,20 @@ impl Design {
 
     fn add_edge(&mut self, edge: &Edge, arrow: &ArrowGuess, edges: &[Edge], depths: &[usize]) {
         let Edge { from, to, heads, line, .. } = *edge;
-        let is_directed = heads == Heads::One;
+        let is_directed = heads == Heads::One || arrow.direction != Direction::Inferred;
+        let [keep, turn, remove] = [Direction::Drawn, Direction::Reversed, Direction::Removed]
+            .map(|direction| Correction::Direction(edge.source, direction));
         let drawn = (self.title(from), self.title(to));
         if let Some(call) = self.calls.iter_mut().find(|call| (call.from, call.to) == (from, to)) {
             return call.arrow.merge(arrow);
         } else if !is_directed && self.has_call(to, from) {
             return;
         } else if self.has_call(to, from) {
-            return self.note(line, NoteKind::Reply(drawn.0, drawn.1));
+            return self.note(line, NoteKind::Reply(drawn.0, drawn.1), &[keep]);
         }
         let is_fed = |worker| edges.iter().any(|edge| edge.to == worker && self.groups[edge.from].kind == Kind::Queue);
         let is_reversed = match (self.groups[from].kind, self.groups[to].kind) {
+            _ if arrow.direction != Direction::Inferred => arrow.direction == Direction::Reversed,
             // A worker that points to its only queue polls it.
             (Kind::Worker, Kind::Queue) => !is_directed || !is_fed(from),
             (Kind::Queue, Kind::Worker) | (Kind::Clients, _) => false,
@@ -269,14 +320,17 @@ impl Design {
         if let Some(call) = self.calls.get_mut(first_new) {
             (call.arrow, call.source) = (arrow.clone(), Some(edge.source));
         }
-        let note = match result {
-            Err(Refusal::Cycle) => NoteKind::Cycle(drawn.0, drawn.1),
-            Err(Refusal::Kinds(reason)) => NoteKind::Impossible(drawn.0, drawn.1, reason),
-            Ok(()) if !is_directed => NoteKind::Directed(self.title(caller), self.title(callee)),
-            Ok(()) if is_reversed => NoteKind::Reversed(drawn.0, drawn.1),
+        let other_way = if is_reversed { keep } else { turn };
+        let (note, corrections): (_, &[_]) = match result {
+            Err(Refusal::Cycle) => (NoteKind::Cycle(drawn.0, drawn.1), &[keep]),
+            Err(Refusal::Kinds(reason)) => (NoteKind::Impossible(drawn.0, drawn.1, reason), &[other_way]),
+            Ok(()) if !is_directed => {
+                (NoteKind::Directed(self.title(caller), self.title(callee)), &[other_way, remove])
+            }
+            Ok(()) if is_reversed => (NoteKind::Reversed(drawn.0, drawn.1), &[keep, remove]),
             Ok(()) => return,
         };
-        self.note(line, note);
+        self.note(line, note, corrections);
     }
 
     /// Adds a call, through a new worker or queue if it needs one.
@@ -288,12 +342,13 @@ impl Design {
         }
         let via = match (self.groups[from].kind, self.groups[to].kind) {
             (Kind::Queue, Kind::Worker) | (_, Kind::Clients) | (Kind::Database, _) => None,
-            (Kind::Queue, _) => Some((Kind::Worker, NoteKind::AddedWorker(self.title(from)))),
-            (_, Kind::Worker) => Some((Kind::Queue, NoteKind::AddedQueue(self.title(to)))),
+            (Kind::Queue, _) => Some((Kind::Worker, NoteKind::AddedWorker(self.title(from)), from)),
+            (_, Kind::Worker) => Some((Kind::Queue, NoteKind::AddedQueue(self.title(to)), to)),
             _ => None,
         };
-        if let Some((kind, note)) = via {
-            let added = self.add_group(kind, to, line, note);
+        if let Some((kind, note, cause)) = via {
+            self.note(line, note, &[Correction::Kind(cause, Kind::Service)]);
+            let added = self.add_group(kind, to, line);
             self.calls.extend([Call::new(from, added, line), Call::new(added, to, line)]);
             return Ok(());
         }
@@ -306,11 +361,12 @@ impl Design {
     }
 
     /// Gives queues workers and the design clients, and notes what gets no traffic.
-    fn complete(&mut self, removed: &[usize]) {
+    fn complete(&mut self, guesses: &Guesses, removed: &[usize]) {
         for queue in 0..self.groups.len() {
             if self.groups[queue].kind == Kind::Queue && self.is_used(queue) && self.callees(queue).next().is_none() {
                 let line = self.groups[queue].line;
-                let worker = self.add_group(Kind::Worker, queue, line, NoteKind::AddedWorker(self.title(queue)));
+                self.note(line, NoteKind::AddedWorker(self.title(queue)), &[Correction::Kind(queue, Kind::Service)]);
+                let worker = self.add_group(Kind::Worker, queue, line);
                 self.calls.push(Call::new(queue, worker, line));
             }
         }
@@ -318,24 +374,35 @@ impl Design {
             // The entry point is what reaches most, and of equals the first.
             let entries = (0..self.groups.len()).rev().filter(|group| self.is_used(*group));
             if let Some(entry) = entries.max_by_key(|entry| self.reachable(*entry).len()) {
-                let line = self.groups[entry].line;
-                let clients = self.add_group(Kind::Clients, entry, line, NoteKind::AddedClients(self.title(entry)));
-                // This cannot fail, because nothing calls the new clients.
-                let _ = self.connect(clients, entry, line);
+                self.add_clients(entry, &[]);
             }
         }
         for group in (0..self.groups.len()).filter(|group| !removed.contains(group)) {
             let Group { line, kind, .. } = self.groups[group];
+            let is_entry = guesses.nodes.get(group).is_some_and(|guess| guess.is_entry);
+            let is_idle = kind != Kind::Clients && self.callers(group).next().is_none();
+            let leave_out = Correction::Passive(group, true);
             if !self.is_used(group) {
-                self.note(line, NoteKind::Unconnected(self.title(group)));
-            } else if kind != Kind::Clients && self.calls.iter().all(|call| call.to != group) {
-                self.note(line, NoteKind::Idle(self.title(group)));
+                self.note(line, NoteKind::Unconnected(self.title(group)), &[]);
+            } else if is_idle && is_entry {
+                self.add_clients(group, &[Correction::Entry(group, false)]);
+            } else if is_idle {
+                self.note(line, NoteKind::Idle(self.title(group)), &[Correction::Entry(group, true), leave_out]);
             }
         }
     }
 
+    fn add_clients(&mut self, entry: usize, corrections: &[Correction]) {
+        let line = self.groups[entry].line;
+        let corrections = [&[Correction::Kind(entry, Kind::Clients)], corrections].concat();
+        self.note(line, NoteKind::AddedClients(self.title(entry)), &corrections);
+        let clients = self.add_group(Kind::Clients, entry, line);
+        // This cannot fail, because nothing calls the new clients.
+        let _ = self.connect(clients, entry, line);
+    }
+
     /// Adds a group in the region of its neighbor.
-    fn add_group(&mut self, kind: Kind, neighbor: usize, line: usize, note: NoteKind) -> usize {
+    fn add_group(&mut self, kind: Kind, neighbor: usize, line: usize) -> usize {
         let name = unique_name(&[kind.preset().name], &mut self.names);
         let regions = self.groups[neighbor].regions.iter().take(1).copied().collect();
         self.groups.push(Group {
@@ -345,9 +412,9 @@ impl Design {
             preset: kind.preset(),
             count: default_count(kind),
             regions,
+            pools: None,
             line,
         });
-        self.note(line, note);
         self.groups.len() - 1
     }
 
@@ -372,8 +439,8 @@ impl Design {
         self.groups[group].title.clone()
     }
 
-    pub fn note(&mut self, line: usize, kind: NoteKind) {
-        self.notes.push(Note { line, kind });
+    pub fn note(&mut self, line: usize, kind: NoteKind, corrections: &[Correction]) {
+        self.notes.push(Note { line, kind, corrections: corrections.to_vec() });
     }
 }
 

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use crate::common::calls::can_scale;
 use crate::scenario::{Document, Group, Tree};
 
-use super::guesses::Kind;
+use super::kinds::Kind;
 
 /// Returns a flowchart that imports as the same components, replicas and calls. A group is in the region of its first zone.
 pub fn to_mermaid(document: &Document) -> String {

@@ -28,6 +28,13 @@ pub struct Node {
     pub line: usize,
 }
 
+impl Node {
+    /// Returns the first line that it shows.
+    pub fn title(&self) -> &str {
+        self.label.lines().next().unwrap_or(&self.id)
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Heads {
     One,
@@ -67,6 +74,19 @@ impl Flowchart {
     /// Returns the subgraphs around a node, innermost first.
     pub fn subgraphs_of(&self, node: usize) -> impl Iterator<Item = usize> {
         std::iter::successors(self.nodes[node].subgraph, |inner| self.subgraphs[*inner].parent)
+    }
+
+    pub fn callees(&self, node: usize) -> Vec<usize> {
+        self.edges.iter().filter(|edge| edge.from == node).map(|edge| edge.to).collect()
+    }
+
+    /// Returns the nodes that point to a node, except with the reply to an earlier arrow.
+    pub fn callers(&self, node: usize) -> Vec<usize> {
+        let is_call = |(index, edge): &(usize, &Edge)| {
+            let is_answered = |earlier: &Edge| (earlier.from, earlier.to) == (node, edge.from);
+            edge.to == node && edge.heads != Heads::None && !self.edges[..*index].iter().any(is_answered)
+        };
+        self.edges.iter().enumerate().filter(is_call).map(|(_, edge)| edge.from).collect()
     }
 
     /// Replaces the nodes that stand for subgraphs. Arrows enter a subgraph at its first nodes, and leave from its last.

@@ -10,7 +10,7 @@ use crate::sim::Micros;
 
 use super::REGION_ROUND_TRIP;
 use super::calls::Design;
-use super::guesses::Kind;
+use super::kinds::Kind;
 use super::routes::Routing;
 
 /// The rate of the palette's clients, in requests per second.

@@ -3,7 +3,7 @@
 //! ```text
 //! source    finds the flowchart in a file or in Markdown
 //! syntax    parses it into nodes, edges and subgraphs
-//! guesses   infers each node's kind and replicas, and which subgraphs are regions
+//! guesses   infers what each node and subgraph is, with `kinds` and `counts`
 //! arrows    reads the labels and strokes of the edges
 //! calls     turns the edges into calls that the simulator allows, and notes every change
 //! routes    derives the request types, and which calls carry them
@@ -14,10 +14,13 @@
 
 mod arrows;
 mod calls;
+mod corrections;
+mod counts;
 mod error;
 mod export;
 mod flowchart;
 mod guesses;
+mod kinds;
 mod load;
 mod notes;
 mod routes;
@@ -39,14 +42,17 @@ use super::path;
 use super::references::link_index;
 use super::regions::{LOCAL_ROUND_TRIP, REGION_ROUND_TRIP};
 use super::start::empty_design;
-pub(crate) use arrows::Mode;
+use arrows::Mode;
 use calls::Design;
+use corrections::Correction;
 pub(crate) use error::DiagramError;
 use error::ErrorKind;
 pub(crate) use export::to_mermaid;
 use flowchart::Flowchart;
-pub(crate) use guesses::{Guesses, Kind};
-use notes::{Note, NoteKind};
+pub(crate) use guesses::Guesses;
+pub(crate) use kinds::Kind;
+pub(crate) use notes::Note;
+use notes::NoteKind;
 use routes::Routing;
 
 const MAX_TITLE_CHARS: usize = 80;
@@ -58,8 +64,6 @@ pub(crate) struct Diagram {
     pub guesses: Guesses,
     /// Where the architecture differs from the flowchart.
     notes: Vec<Note>,
-    /// The edges whose label or stroke may make their call optional or asynchronous, each with its ends.
-    pub uncertain_arrows: Vec<(usize, String)>,
     pub document: Rc<Document>,
 }
 
@@ -83,14 +87,15 @@ impl Diagram {
         Diagram::build(self.flowchart.clone(), guesses)
     }
 
-    /// Returns the notes as warnings, each at its line, the riskiest first.
-    pub fn warnings(&self) -> Vec<Problem> {
+    /// Returns the notes, the riskiest first.
+    pub fn notes(&self) -> Vec<&Note> {
         let mut notes: Vec<&Note> = self.notes.iter().collect();
         notes.compact_sort_by_key(|note| note.kind.rank());
         notes
-            .iter()
-            .map(|note| Problem::of(note.kind.problem_kind(), tr!("line {}", note.line), note.kind.to_string()))
-            .collect()
+    }
+
+    pub fn warnings(&self) -> Vec<Problem> {
+        self.notes().into_iter().map(Note::warning).collect()
     }
 
     fn build(flowchart: Rc<Flowchart>, guesses: Guesses) -> Result<Diagram, DiagramError> {
@@ -99,24 +104,18 @@ impl Diagram {
         if design.calls.is_empty() {
             return Err(error(ErrorKind::NoCalls));
         }
-        let routing = Routing::new(&mut design);
-        for (index, group) in design.groups.iter().enumerate().filter(|(_, group)| group.kind == Kind::Clients) {
-            let mix = Some(routing.mix(index)).filter(|mix| !mix.is_empty());
-            design
-                .notes
-                .extend(mix.map(|mix| Note { line: group.line, kind: NoteKind::Mix(group.title.clone(), mix) }));
+        let routing = Routing::new(&mut design, guesses.has_types);
+        for index in 0..design.groups.len() {
+            let (group, mix) = (&design.groups[index], routing.mix(index));
+            if group.kind == Kind::Clients && !mix.is_empty() {
+                design.note(group.line, NoteKind::Mix(group.title.clone(), mix), &[Correction::NoTypes]);
+            }
         }
+        design.notes.iter_mut().for_each(|note| note.corrections.retain(|correction| correction.applies_to(&guesses)));
         design.notes.compact_sort_by_key(|note| note.line);
-        let uncertain = design.calls.iter().filter(|call| design.has_mode(call)).filter_map(|call| {
-            let edge = call
-                .source
-                .filter(|edge| flowchart.edges[*edge].is_dotted || !flowchart.edges[*edge].label.is_empty())?;
-            Some((edge, format!("{} → {}", design.groups[call.from].title, design.groups[call.to].title)))
-        });
-        let uncertain_arrows = uncertain.collect();
         let document = Document::from_json(&to_tree(&flowchart, &guesses, &design, &routing).json())
             .map_err(|mut problems| error(ErrorKind::Invalid(problems.swap_remove(0))))?;
-        Ok(Diagram { flowchart, guesses, notes: design.notes, uncertain_arrows, document: Rc::new(document) })
+        Ok(Diagram { flowchart, guesses, notes: design.notes, document: Rc::new(document) })
     }
 }
 

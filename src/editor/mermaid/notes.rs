@@ -2,13 +2,22 @@
 
 use std::fmt;
 
-use crate::scenario::ProblemKind;
+use crate::scenario::{Problem, ProblemKind};
+
+use super::corrections::Correction;
 
 /// A way in which the architecture differs from the flowchart.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Note {
     pub line: usize,
     pub kind: NoteKind,
+    pub corrections: Vec<Correction>,
+}
+
+impl Note {
+    pub fn warning(&self) -> Problem {
+        Problem::of(self.kind.problem_kind(), tr!("line {}", self.line), self.kind.to_string())
+    }
 }
 
 /// The texts are titles: the two ends of an arrow as drawn, or one node.
@@ -17,6 +26,8 @@ pub enum NoteKind {
     Reply(String, String),
     Cycle(String, String),
     Impossible(String, String, &'static str),
+    /// An arrow that monitors or controls, or that the user has removed.
+    Removed(String, String),
     Reversed(String, String),
     /// The caller and the callee that were chosen for a line with two heads or none.
     Directed(String, String),
@@ -36,6 +47,10 @@ pub enum NoteKind {
     Mix(String, String),
     EqualShares(String),
     Pool(String),
+    /// A proxy whose callees differ only in their names.
+    Routed(String),
+    /// With the replicas that it got.
+    SeveralReplicas(String, u32),
     /// With the replicas that it got.
     FewerReplicas(String, u32),
 }
@@ -45,7 +60,12 @@ impl NoteKind {
     pub(super) fn rank(&self) -> u8 {
         match self {
             // These can hide a failure.
-            Self::Pool(_) | Self::Optional(..) | Self::Asynchronous(..) | Self::Cycle(..) | Self::Impossible(..) => 0,
+            Self::Pool(_)
+            | Self::Optional(..)
+            | Self::Asynchronous(..)
+            | Self::Cycle(..)
+            | Self::Impossible(..)
+            | Self::SeveralReplicas(..) => 0,
             Self::UnknownLabel(..) | Self::Idle(_) | Self::Mix(..) | Self::EqualShares(_) | Self::FewerReplicas(..) => {
                 1
             }
@@ -54,11 +74,14 @@ impl NoteKind {
         }
     }
 
-    pub(super) fn problem_kind(&self) -> ProblemKind {
+    fn problem_kind(&self) -> ProblemKind {
         match self {
-            Self::Reply(..) | Self::Cycle(..) | Self::Impossible(..) | Self::UnknownLabel(..) | Self::Passive(_) => {
-                ProblemKind::Skipped
-            }
+            Self::Reply(..)
+            | Self::Cycle(..)
+            | Self::Impossible(..)
+            | Self::UnknownLabel(..)
+            | Self::Passive(_)
+            | Self::Removed(..) => ProblemKind::Skipped,
             Self::Reversed(..)
             | Self::Directed(..)
             | Self::Replica(..)
@@ -70,6 +93,8 @@ impl NoteKind {
             | Self::Mix(..)
             | Self::EqualShares(_)
             | Self::Pool(_)
+            | Self::Routed(_)
+            | Self::SeveralReplicas(..)
             | Self::FewerReplicas(..) => ProblemKind::Adjusted,
             Self::Idle(_) | Self::Unconnected(_) => ProblemKind::IdleComponent,
         }
@@ -82,6 +107,9 @@ impl fmt::Display for NoteKind {
             Self::Reply(from, to) => tr!("{from} → {to} was dropped, because every call already has a reply"),
             Self::Cycle(from, to) => tr!("{from} → {to} was dropped, because the calls would form a cycle"),
             Self::Impossible(from, to, reason) => tr!("{from} → {to} was dropped: {reason}"),
+            Self::Removed(from, to) => tr!("{from} → {to} was left out, because it carries no user requests"),
+            Self::Routed(proxy) => tr!("the callees of {proxy} were taken for different services"),
+            Self::SeveralReplicas(title, count) => tr!("{title} has no number of replicas, and got {count}"),
             Self::Reversed(from, to) => tr!("{from} → {to} was turned around"),
             Self::Directed(from, to) => tr!("the line has no single direction, and became {from} → {to}"),
             Self::Replica(replica, primary) => tr!("{replica} became a read replica of {primary}"),

@@ -8,7 +8,8 @@ use crate::common::request_type::MAX_TYPES;
 
 use super::arrows::Endpoint;
 use super::calls::Design;
-use super::guesses::Kind;
+use super::corrections::Correction;
+use super::kinds::Kind;
 use super::notes::NoteKind;
 
 /// A type of reads is this many times as frequent as a type of writes.
@@ -33,7 +34,7 @@ pub struct Routing {
 
 impl Routing {
     /// Also notes what it has guessed.
-    pub fn new(design: &mut Design) -> Routing {
+    pub fn new(design: &mut Design, has_types: bool) -> Routing {
         let routes = design.calls.iter().map(|call| Route { types: Vec::new(), share: call.arrow.share }).collect();
         let mut routing = Routing { types: Vec::new(), routes, arrivals: vec![Vec::new(); design.groups.len()] };
         let order = design.callers_first();
@@ -43,7 +44,8 @@ impl Routing {
         }
         for group in order {
             if design.groups[group].kind == Kind::Clients {
-                let types = Some(&found[group]).filter(|types| types.len() > 1 && routing.types.len() <= MAX_TYPES);
+                let types = Some(&found[group])
+                    .filter(|types| has_types && types.len() > 1 && routing.types.len() <= MAX_TYPES);
                 routing.arrivals[group] = types.map_or(vec![None], |types| types.iter().copied().map(Some).collect());
             }
             routing.settle(design, group);
@@ -61,6 +63,7 @@ impl Routing {
         let is_inner =
             design.callers(group).any(|caller| matches!(design.groups[caller].kind, Kind::Service | Kind::Worker));
         let splits = match design.groups[group].kind {
+            _ if design.groups[group].pools == Some(true) => false,
             _ if is_router => !has_shares && calls.len() > 1 && (labeled > 0 || has_different_services(design, group)),
             Kind::Service => labeled > 1 && !is_inner,
             _ => false,
@@ -131,9 +134,14 @@ impl Routing {
         if !has_shares && has_different_services(design, group) && (!is_complete || is_pooled) {
             let share = libm::round(1e3 / calls.len() as f64) / 1e3;
             calls.iter().for_each(|call| self.routes[*call].share = Some(share));
-            design.note(line, NoteKind::EqualShares(title));
+            design.note(line, NoteKind::EqualShares(title), &[Correction::Pools(group, true)]);
         } else if !has_shares && !is_complete && calls.len() > 1 {
-            design.note(line, NoteKind::Pool(title));
+            design.note(line, NoteKind::Pool(title), &[Correction::Pools(group, false)]);
+        } else if !has_shares
+            && calls.len() > 1
+            && calls.iter().all(|call| design.calls[*call].arrow.endpoints.is_empty())
+        {
+            design.note(line, NoteKind::Routed(title), &[Correction::Pools(group, true)]);
         }
     }
 
@@ -191,11 +199,17 @@ fn add<T: PartialEq>(set: &mut Vec<T>, item: T) {
 
 /// Returns the name that a group shares with its copies.
 fn service_of(design: &Design, group: usize) -> String {
+    if design.callers(group).any(|caller| design.groups[caller].pools == Some(false)) {
+        return design.groups[group].name.clone();
+    }
     Some(service_name(&design.groups[group].name)).filter(|name| !name.is_empty()).unwrap_or_else(|| "app".to_owned())
 }
 
 /// Returns whether a group's callees are more than copies of one service, such as one in each region.
 fn has_different_services(design: &Design, group: usize) -> bool {
+    if let Some(pools) = design.groups[group].pools {
+        return !pools;
+    }
     let calls = design.calls.iter().filter(|call| call.from == group && !call.arrow.is_fallback);
     let callees: Vec<usize> = calls.map(|call| call.to).collect();
     let shares_region = |a: &usize, b: &usize| design.groups[*a].regions == design.groups[*b].regions;

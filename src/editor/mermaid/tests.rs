@@ -134,6 +134,7 @@ fn arrows_that_are_not_calls_are_named_with_their_lines() {
     assert_eq!(calls(&diagram.document), "browser>gateway gateway>auth gateway>a a>b b>c c>mysql b>mysql");
     let expected = [
         (2, pair(NoteKind::Reply, "Gateway", "Browser")),
+        (2, NoteKind::Routed("Gateway".to_owned())),
         (2, NoteKind::Mix("Browser".to_owned(), "auth, app".to_owned())),
         (4, pair(NoteKind::Directed, "Gateway", "Auth")),
         (5, pair(NoteKind::Cycle, "C", "A")),
@@ -164,9 +165,73 @@ fn labels_and_dots_become_settings_of_the_calls() {
         [(3, pair(NoteKind::Optional, "api", "ads")), (4, pair(NoteKind::Asynchronous, "api", "audit")), (8, unknown)];
     assert_eq!(notes(&diagram), expected);
 
-    let mut guesses = diagram.guesses.clone();
-    guesses.arrows[diagram.uncertain_arrows[1].0].mode = Mode::Required;
-    assert_eq!(arrow_settings(&diagram.with_guesses(guesses).expect("valid").document, "asynchronous"), "");
+    assert_eq!(arrow_settings(&corrected(&diagram, "audit", "Make it required").document, "asynchronous"), "");
+}
+
+/// Presses a button of the note that has a text.
+fn corrected(diagram: &Diagram, text: &str, button: &str) -> Diagram {
+    let notes = diagram.notes.iter().filter(|note| note.kind.to_string().contains(text));
+    let correction = notes.flat_map(|note| &note.corrections).find(|correction| correction.title() == button);
+    diagram.with_guesses(correction.expect(button).apply(&diagram.guesses)).expect("valid")
+}
+
+#[test]
+fn one_click_gives_the_other_reading() {
+    for (statements, text, button, expected) in [
+        ("users --> a --> b --> a", "reply", "Keep it as drawn", "users>a b>a"),
+        ("users --> a --> b --> c --> a", "cycle", "Keep it as drawn", "users>a a>b c>a"),
+        ("users --> a --- b", "direction", "Turn it around", "users>a b>a"),
+        ("users --> a --> b\ndb --> a", "turned", "Remove the arrow", "users>a a>b"),
+        ("users --> a -->|health checks| b", "a → b", "Keep it as drawn", "users>a a>b"),
+        ("users --> a --> etcd", "etcd", "Keep it", "users>a a>etcd"),
+        ("users --> a --> db\nreport --> db", "idle", "Add clients", "users>a a>db report>db clients>report"),
+        ("users --> a --> db\nreport --> db", "idle", "Leave it out", "users>a a>db"),
+        ("a --> b", "clients were added", "It is the client", "a>b"),
+        ("users --> a --> db1 & db2", "replica", "Keep them separate", "users>a a>db1 a>db2"),
+        ("users --> a --> bus", "worker", "It is a service", "users>a a>bus"),
+    ] {
+        assert_eq!(calls(&corrected(&flowchart(statements), text, button).document), expected, "{statements}");
+    }
+    let types = |diagram: Diagram| arrow_settings(&diagram.document, "types");
+    let [copies, services] =
+        ["web1 & web2", "alpha & omega"].map(|ends| flowchart(&format!("users --> lb --> {ends}")));
+    assert_eq!(types(corrected(&copies, "lb", "They are different services")), "web1=web1; web2=web2");
+    assert_eq!(types(corrected(&services, "lb", "They are replicas")), "");
+    let untyped = corrected(&services, "types", "Use no types");
+    assert_eq!(arrow_settings(&untyped.document, "share"), "alpha=0.5; omega=0.5");
+}
+
+#[test]
+fn people_devices_and_apps_send_requests() {
+    for (statements, expected) in [
+        ("users --> api\nStaff --> admin[Admin API]", "users>api staff>admin-api"),
+        ("users --> lb --> api\nFarmers --> lb", "users>lb lb>api farmers>lb"),
+        ("React --> cart & search", "react>cart react>search"),
+        ("users --> api\nf[Web frontend] --> api", "users>api web-frontend>api clients>web-frontend"),
+        ("users --> p((Producer)) --> q[[Jobs]] --> c((Alice))", "users>producer producer>jobs jobs>alice"),
+        ("users --> api --> Redis\nworker --> Redis", "users>api api>redis redis>worker"),
+        ("users --> api --> r[(Redis<br>queue)] --> mailer", "users>api api>redis redis>mailer"),
+        ("用户 --> api --> db[用户库] --> copy[用户库_slave]", "clients>api api>db"),
+    ] {
+        let document = flowchart(statements).document;
+        assert_eq!((calls(&document), document.warnings()), (expected.to_owned(), Vec::new()), "{statements}");
+    }
+}
+
+#[test]
+fn a_label_gives_the_replicas_in_many_forms() {
+    for (label, count) in [
+        ("API (4 réplicas)", 4),
+        ("API<br>replicas: 5", 5),
+        ("API (autoscaled: 4-20 pods)", 4),
+        ("API ×2→6", 2),
+        ("API × N", 3),
+        ("API 2台", 2),
+        ("API x86", 1),
+        ("API on port 80", 1),
+    ] {
+        assert_eq!(flowchart(&format!("users --> n[\"{label}\"]")).document.groups[1].count, count, "{label}");
+    }
 }
 
 #[test]
@@ -373,13 +438,21 @@ proptest! {
     fn any_small_flowchart_becomes_a_valid_architecture(
         kinds in prop::collection::vec(0..PALETTE.len(), 7),
         edges in prop::collection::vec((0_usize..7, 0_usize..8, 0_usize..7), 1..14),
+        pick in 0_usize..100,
     ) {
         let arrow = |index: usize| ["-->", "-->", "---", "<-->", "-->|GET /a|", "-->|POST /b|", "-->|30%|", "-.->"][index];
         let node = |index: usize| format!("n{index}:::{}", PALETTE[kinds[index]].kind);
         let lines = edges.iter().map(|(from, heads, to)| format!("{} {} {}", node(*from), arrow(*heads), node(*to)));
         let text = format!("graph LR\n{}", lines.collect::<Vec<_>>().join("\n"));
         match Diagram::read(&text).expect("a diagram") {
-            Ok(diagram) => prop_assert!(diagram.document.groups.iter().any(|group| group.kind == "generator"), "{text}"),
+            Ok(diagram) => {
+                prop_assert!(diagram.document.groups.iter().any(|group| group.kind == "generator"), "{text}");
+                let corrections: Vec<_> = diagram.notes.iter().flat_map(|note| &note.corrections).collect();
+                if let Some(correction) = corrections.get(pick % corrections.len().max(1)) {
+                    let error = diagram.with_guesses(correction.apply(&diagram.guesses)).err();
+                    prop_assert!(error.as_ref().is_none_or(|error| error.kind == ErrorKind::NoCalls), "{text}: {correction:?} {error:?}");
+                }
+            }
             Err(error) => prop_assert_eq!(error.kind, ErrorKind::NoCalls, "{}", text),
         }
     }

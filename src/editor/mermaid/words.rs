@@ -6,11 +6,22 @@ const MAX_NAME_CHARS: usize = 24;
 const ONE_WORD: &str = "postgresql mysql mariadb sqlite mssql mongodb dynamodb cockroachdb elasticsearch opensearch \
                         clickhouse influxdb rabbitmq activemq rocketmq bullmq pubsub eventbridge haproxy cloudfront \
                         elasticache minio paypal sendgrid openai zookeeper pgbouncer proxysql opentelemetry otel \
-                        cloudwatch configmap argocd github grpc graphql websocket otlp ios iphone saas";
+                        cloudwatch configmap argocd github grpc graphql websocket otlp sqlalchemy ios iphone saas";
+
+/// The words that name a copy of a store.
+pub const COPY_WORDS: &str = "replica slave standby secondary follower 从 レプリカ";
+
+/// Replaces the accented letters of Western European languages with plain ones.
+pub fn fold_accents(text: &str) -> String {
+    const LETTERS: [(&str, char); 7] =
+        [("àáâãäå", 'a'), ("ç", 'c'), ("èéêë", 'e'), ("ìíîï", 'i'), ("ñ", 'n'), ("òóôõö", 'o'), ("ùúûü", 'u')];
+    let fold = |c: char| LETTERS.iter().find(|(accented, _)| accented.contains(c)).map_or(c, |(_, plain)| *plain);
+    text.chars().map(fold).collect()
+}
 
 /// Splits a text into lowercase words, also at the capitals of `camelCase`.
 pub fn words(text: &str) -> Vec<String> {
-    let mut words = Vec::new();
+    let (text, mut words) = (fold_accents(text), Vec::new());
     for token in text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|token| !token.is_empty()) {
         let is_one_word = is_listed(ONE_WORD, &token.to_ascii_lowercase());
         let bytes = token.as_bytes();
@@ -35,6 +46,11 @@ pub fn has_word(text: &str, list: &str) -> bool {
     let lowercase = text.to_lowercase();
     words(text).iter().any(|word| is_listed(list, word))
         || list.split(' ').any(|listed| !listed.is_ascii() && lowercase.contains(listed))
+}
+
+pub fn has_phrase(text: &str, phrases: &[&str]) -> bool {
+    let text = words(text).join(" ");
+    phrases.iter().any(|phrase| text.contains(phrase))
 }
 
 /// Returns whether a list has a word, in the singular or without its number.

@@ -6,7 +6,7 @@ use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use crate::editor::EditCommand;
-use crate::editor::mermaid::{Diagram, Guesses, Kind, Mode};
+use crate::editor::mermaid::{Diagram, Guesses, Kind, Note};
 use crate::player::{Action, Severity};
 use crate::scenario::schema;
 use crate::ui::components::widgets::{Button, Select, options};
@@ -15,7 +15,7 @@ use crate::ui::services::open_flowchart;
 use crate::ui::session::Session;
 
 /// Sets the guess with the first index to the choice with the second.
-type Correction = fn(&mut Guesses, usize, usize);
+type Choice = fn(&mut Guesses, usize, usize);
 
 /// A field for a flowchart. The text stays after an error, so that it can be corrected.
 #[component]
@@ -48,11 +48,11 @@ pub fn ImportGuesses() -> Html {
     let session = use_editor_session();
     use_selector(|player| player.diagram().map(Rc::as_ptr));
     let Some(diagram) = session.player().diagram().cloned() else { return Html::default() };
-    let row = |title: &str, choices: &[&'static str], value: usize, index: usize, correction: Correction| {
+    let row = |title: &str, choices: &[&'static str], value: usize, index: usize, set: Choice| {
         let (session, diagram) = (Session::clone(&session), diagram.clone());
         let onchange = move |choice| {
             let mut guesses = diagram.guesses.clone();
-            correction(&mut guesses, index, choice);
+            set(&mut guesses, index, choice);
             correct(&session, &diagram, guesses);
         };
         html! {
@@ -63,21 +63,25 @@ pub fn ImportGuesses() -> Html {
         }
     };
     let kinds: Vec<_> = Kind::ALL.iter().map(|kind| kind.preset().title).chain(["No user requests"]).collect();
-    let set_kind: Correction = |guesses, node, choice| {
+    let set_kind: Choice = |guesses, node, choice| {
         let node = &mut guesses.nodes[node];
         node.is_passive = choice == Kind::ALL.len();
         node.kind = Kind::ALL.get(choice).copied().unwrap_or(node.kind);
     };
-    let set_mode: Correction = |guesses, edge, mode| guesses.arrows[edge].mode = Mode::ALL[mode];
-    let set_region: Correction = |guesses, subgraph, choice| guesses.subgraphs[subgraph].is_region = choice == 1;
+    let set_region: Choice = |guesses, subgraph, choice| guesses.subgraphs[subgraph].is_region = choice == 1;
+    let note = |note: &Note| {
+        let buttons = note.corrections.iter().copied().map(|correction| {
+            let (session, diagram) = (Session::clone(&session), diagram.clone());
+            let onclick = move |_| correct(&session, &diagram, correction.apply(&diagram.guesses));
+            html! { <Button text={correction.title()} {onclick} /> }
+        });
+        html! { <li><p>{ lang.text(&note.warning().to_string()) }</p>{ for buttons }</li> }
+    };
 
     html! {
         <details class="guesses" open=true>
             <summary>{ lang.text("Guessed from your flowchart") }</summary>
-            <ul>for warning in diagram.warnings() { <li>{ lang.text(&warning.to_string()) }</li> }</ul>
-            for (edge, ends) in diagram.uncertain_arrows.iter() {
-                { row(ends, &Mode::TITLES, diagram.guesses.arrows[*edge].mode as usize, *edge, set_mode) }
-            }
+            <ul>{ for diagram.notes().into_iter().map(note) }</ul>
             for (index, node) in diagram.guesses.nodes.iter().enumerate() {
                 { row(&node.title, &kinds, if node.is_passive { Kind::ALL.len() } else { node.kind as usize }, index, set_kind) }
             }

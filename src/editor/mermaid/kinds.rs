@@ -1,0 +1,281 @@
+//! Infers which component each node of a flowchart is, from its words, its shape and its arrows.
+
+use crate::common::calls::service_name;
+use crate::editor::{PALETTE, Preset};
+use crate::model::CallRole;
+
+use super::flowchart::{Flowchart, Shape};
+use super::words::{COPY_WORDS, has_phrase, has_word, is_listed, words};
+
+/// The maximum replicas of a group. Those of a database or a log form a full mesh, and have a lower limit.
+const MAX_REPLICAS: u32 = 50;
+
+/// The components of the palette that make or take calls, in its order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Clients,
+    Balancer,
+    Limiter,
+    Service,
+    Cache,
+    Database,
+    Queue,
+    Log,
+    Worker,
+    External,
+}
+
+impl Kind {
+    pub const ALL: [Kind; 10] = [
+        Kind::Clients,
+        Kind::Balancer,
+        Kind::Limiter,
+        Kind::Service,
+        Kind::Cache,
+        Kind::Database,
+        Kind::Queue,
+        Kind::Log,
+        Kind::Worker,
+        Kind::External,
+    ];
+
+    /// Returns the kind whose rules for arrows apply. A log is connected like a queue.
+    pub(super) fn role(self) -> Kind {
+        if self == Kind::Log { Kind::Queue } else { self }
+    }
+
+    pub(super) fn has_routes(self) -> bool {
+        CallRole::of(self.preset().kind).has_routes()
+    }
+
+    pub(super) fn has_call_settings(self) -> bool {
+        CallRole::of(self.preset().kind).has_call_settings()
+    }
+
+    pub(super) fn max_replicas(self) -> u32 {
+        if matches!(self, Kind::Database | Kind::Log) { crate::common::calls::MAX_REPLICAS } else { MAX_REPLICAS }
+    }
+
+    pub fn preset(self) -> &'static Preset {
+        &PALETTE[self as usize]
+    }
+}
+
+/// Nouns for what a component is. The last one in a label decides: a "user database" is a database.
+const NOUNS: [(Kind, &str); 9] = [
+    (
+        Kind::Clients,
+        "client user customer browser visitor mobile phone iphone ios android internet device actor player shopper buyer guest employee crowd k6 locust jmeter cliente usuario utilisateur 用户 客户端 浏览器 クライアント ユーザー 사용자 пользовател клиент",
+    ),
+    (
+        Kind::Balancer,
+        "lb balancer loadbalancer proxy gateway gw ingress router routing cdn vip tunnel 负载均衡 网关 ロードバランサ",
+    ),
+    (Kind::Limiter, "limiter throttle throttler waf"),
+    (
+        Kind::Service,
+        "service svc microservice api server app application backend frontend ui console portal function lambda 服务 サービス 서비스",
+    ),
+    (Kind::Cache, "cache caching 缓存 キャッシュ"),
+    (Kind::Database, "db database datastore store storage sql warehouse 库 データベース 데이터베이스"),
+    (Kind::Queue, "queue broker bus topic stream mq dlq 队列"),
+    (Kind::Worker, "worker consumer subscriber processor consumidor consommateur 消费者 ワーカー"),
+    (Kind::External, "external provider vendor saas bucket smtp party"),
+];
+
+/// Products, which outrank a vague noun: a "Redis server" is a cache.
+const PRODUCTS: [(Kind, &str); 7] = [
+    (
+        Kind::Balancer,
+        "nginx haproxy envoy traefik caddy kong elb alb nlb cloudfront cloudflare cloudflared istio keepalived",
+    ),
+    (Kind::Cache, "redis memcached memcache valkey varnish elasticache"),
+    (
+        Kind::Database,
+        "postgres postgresql pg mysql mariadb sqlite mssql oracle rds aurora mongo mongodb cassandra dynamodb cockroachdb \
+         spanner firestore elasticsearch opensearch clickhouse influxdb neo4j qdrant milvus weaviate cosmos bigtable scylla couchdb",
+    ),
+    (Kind::Queue, "rabbitmq rabbit sqs sns nats pubsub activemq rocketmq eventbridge bullmq"),
+    (Kind::Log, "kafka kinesis pulsar redpanda msk"),
+    (Kind::Worker, "celery sidekiq"),
+    (
+        Kind::External,
+        "s3 gcs minio stripe paypal adyen twilio sendgrid mailgun ses slack openai auth0 okta cognito firebase github gemini anthropic bedrock textract",
+    ),
+];
+
+/// Connection poolers, which a database's name or shape would otherwise turn into the database.
+const POOLERS: &str = "pgbouncer pgpool proxysql pgcat pooler mycat vitess maxscale";
+const POOLER_PHRASES: [&str; 4] = ["sql proxy", "rds proxy", "db proxy", "database proxy"];
+const CLIENT_PHRASES: [&str; 2] = ["load generator", "load test"];
+/// These send requests if no arrow points to them.
+const SOURCE_WORDS: &str = "owner staff driver admin administrator operator merchant seller developer student teacher patient \
+                            member person people manager partner agent cron timer scheduler camera sensor cli sdk 管理员 管理者";
+/// These run in a browser or on a phone if no arrow points to them.
+pub(super) const FRONTEND_WORDS: &str =
+    "frontend ui spa web webapp website app pwa react vue angular svelte dashboard portal 前端";
+/// These make a cache's product a queue.
+const BROKER_WORDS: &str = "queue broker pubsub celery bullmq sidekiq 队列";
+
+/// Returns the kind of each node. `names` has the name of each label's first line.
+pub(super) fn guess_kinds(flowchart: &Flowchart, names: &[String]) -> Vec<Kind> {
+    let nodes = 0..flowchart.nodes.len();
+    let by_text: Vec<Kind> = nodes.clone().map(|node| kind_by_text(flowchart, node)).collect();
+    let roles: Vec<Kind> = by_text.iter().map(|kind| kind.role()).collect();
+    let guess = |node: usize| match (declared_kind(&flowchart.nodes[node].classes), by_text[node]) {
+        (Some(kind), _) | (None, kind @ Kind::Log) => kind,
+        (None, Kind::Service) if is_client(flowchart, node, &roles) => Kind::Clients,
+        (None, Kind::Service) if calls_only_copies(flowchart, node, &roles, names) => Kind::Balancer,
+        _ => kind_by_arrows(flowchart, node, &roles),
+    };
+    nodes.map(guess).collect()
+}
+
+/// Returns the kind that a class such as `:::sql-database` names. An exported design has these.
+pub(super) fn declared_kind(classes: &[String]) -> Option<Kind> {
+    Kind::ALL.into_iter().find(|kind| classes.iter().any(|class| class == kind.preset().kind))
+}
+
+fn kind_by_text(flowchart: &Flowchart, index: usize) -> Kind {
+    let node = &flowchart.nodes[index];
+    // "Orders API (uses Postgres)" is described by what comes first.
+    let mut phrases = node.label.split(['\n', '(']).chain([&*node.id]);
+    let by_words = declared_kind(&node.classes).or_else(|| phrases.find_map(kind_by_words));
+    let is_external =
+        flowchart.subgraphs_of(index).any(|around| has_word(&flowchart.subgraphs[around].title, "external third"));
+    let title = node.title();
+    let (callers, callees) = (flowchart.callers(index), flowchart.callees(index));
+    let is_topic = words(title).last().is_some_and(|word| word == "events") && !callers.is_empty();
+    match (by_words, node.shape) {
+        _ if has_word(title, POOLERS) || has_phrase(title, &POOLER_PHRASES) => Kind::Service,
+        (Some(Kind::Cache), _) if is_broker(&node.label) => Kind::Queue,
+        _ if has_phrase(title, &["object stor", "blob stor"]) => Kind::External,
+        _ if has_phrase(title, &CLIENT_PHRASES) => Kind::Clients,
+        // "Event bus (Kafka)" names the product later.
+        (Some(Kind::Queue), _) if phrases.any(|phrase| kind_by_words(phrase) == Some(Kind::Log)) => Kind::Log,
+        (Some(kind @ (Kind::Cache | Kind::Queue | Kind::Log | Kind::External)), _) => kind,
+        (_, Shape::Cylinder) => Kind::Database,
+        (None | Some(Kind::Service | Kind::Worker), _) if is_external => Kind::External,
+        (Some(kind), _) => kind,
+        (None, Shape::Circle) if callers.is_empty() => Kind::Clients,
+        (None, Shape::Pipe) => Kind::Queue,
+        (None, _) if is_topic => Kind::Queue,
+        (None, Shape::Hexagon) if callees.is_empty() => Kind::External,
+        (None, _) => Kind::Service,
+    }
+}
+
+fn is_broker(label: &str) -> bool {
+    (has_word(label, BROKER_WORDS) || has_phrase(label, &["pub sub"])) && !has_word(label, "cache caching")
+}
+
+/// Returns whether a node that nothing calls is a person, a device or an app that chooses among services.
+fn is_client(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> bool {
+    let callees = flowchart.callees(node);
+    let is_entry = |callee: &usize| {
+        kinds[*callee] == Kind::Balancer
+            || flowchart.callers(*callee).iter().any(|other| kinds[*other] == Kind::Clients)
+    };
+    let title = flowchart.nodes[node].title();
+    let services = callees.iter().filter(|callee| kinds[**callee] == Kind::Service).count();
+    let is_unknown = kind_by_words(title).is_none();
+    flowchart.callers(node).is_empty()
+        && !callees.is_empty()
+        && (is_unknown && (has_word(title, SOURCE_WORDS) || callees.iter().all(is_entry))
+            || has_word(title, FRONTEND_WORDS) && services > 1 && services == callees.len())
+}
+
+fn kind_by_words(phrase: &str) -> Option<Kind> {
+    let (words, lowercase) = (words(phrase), phrase.to_lowercase());
+    let last_in = |table: &[(Kind, &str)]| {
+        let by_word = words.iter().rev().find_map(|word| table.iter().find(|(_, list)| is_listed(list, word)));
+        // Other scripts have no spaces between their words.
+        let position =
+            |list: &str| list.split(' ').filter(|word| !word.is_ascii()).filter_map(|word| lowercase.rfind(word)).max();
+        let by_text = table.iter().filter(|(_, list)| position(list).is_some()).max_by_key(|(_, list)| position(list));
+        by_word.or(by_text).map(|(kind, _)| *kind)
+    };
+    let is_client_app = has_word(phrase, "mobile ios android client") && has_word(phrase, "app application");
+    match (last_in(&NOUNS), last_in(&PRODUCTS)) {
+        // A "MinIO console" or a "Frontend (nginx)" serves pages.
+        (Some(Kind::Service), _) if has_word(phrase, "console frontend ui") => Some(Kind::Service),
+        (None | Some(Kind::Service | Kind::Database), Some(product)) => Some(product),
+        (Some(Kind::Queue), Some(Kind::Log)) => Some(Kind::Log),
+        (Some(Kind::Service), _) if has_word(phrase, "external party") => Some(Kind::External),
+        (Some(Kind::Service), _) if is_client_app => Some(Kind::Clients),
+        (noun, _) => noun,
+    }
+}
+
+/// Returns whether a node points to several copies of one service and to nothing else, as a Kubernetes Service does.
+fn calls_only_copies(flowchart: &Flowchart, node: usize, kinds: &[Kind], names: &[String]) -> bool {
+    let callees = flowchart.callees(node);
+    // "Pod 1" has no name but that of its role.
+    let is_named = |callee: usize| !service_name(&names[callee]).is_empty() || names[callee].len() > 2;
+    let service = |callee: usize| is_named(callee).then(|| service_name(&names[callee]));
+    let is_copy = |callee: &usize| {
+        kinds[*callee] == Kind::Service && service(*callee).is_some() && service(*callee) == service(callees[0])
+    };
+    callees.iter().any(|callee| *callee != callees[0]) && callees.iter().all(is_copy)
+}
+
+/// Corrects a kind that does not fit the node's place in the flowchart.
+fn kind_by_arrows(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> Kind {
+    let edges = &flowchart.edges;
+    let [callers, callees] = [flowchart.callers(node), flowchart.callees(node)]
+        .map(|nodes| nodes.into_iter().map(|other| kinds[other]).collect::<Vec<_>>());
+    // A worker without a queue takes its jobs from the Redis that it points to.
+    let polls = |worker: usize, cache: usize| {
+        let is_queue = |other: &usize| kinds[*other] == Kind::Queue;
+        let callees = flowchart.callees(worker);
+        (kinds[worker], kinds[cache]) == (Kind::Worker, Kind::Cache)
+            && flowchart.callers(worker).is_empty()
+            && callees.contains(&cache)
+            && !callees.iter().any(is_queue)
+    };
+    let is_store = |kind: &Kind| matches!(kind, Kind::Cache | Kind::Database | Kind::Queue);
+    let stores = callees.iter().filter(|kind| is_store(kind)).count();
+    let has_queue = edges.iter().any(|edge| edge.to == node && kinds[edge.from] == Kind::Queue);
+    let is_copy = has_word(flowchart.nodes[node].title(), COPY_WORDS);
+    let mut others = 0..kinds.len();
+    match kinds[node] {
+        Kind::Service if is_copy && matches!(callers[..], [Kind::Database | Kind::Cache]) => callers[0],
+        Kind::Cache if others.any(|worker| polls(worker, node)) => Kind::Queue,
+        Kind::Worker if others.any(|cache| polls(node, cache)) => Kind::Worker,
+        Kind::Service if !callers.is_empty() && callers.iter().all(|kind| *kind == Kind::Queue) => Kind::Worker,
+        // A Redis that feeds a worker is its broker.
+        Kind::Cache if !callees.is_empty() && callees.iter().all(|kind| *kind == Kind::Worker) => Kind::Queue,
+        Kind::Worker if edges.iter().any(|edge| edge.to == node && kinds[edge.from] == Kind::Cache) => Kind::Worker,
+        Kind::Worker if !has_queue && !callees.contains(&Kind::Queue) => Kind::Service,
+        // A "payment gateway" has nothing to balance.
+        Kind::Balancer if callees.is_empty() && callers.contains(&Kind::Service) => Kind::External,
+        Kind::Balancer | Kind::Limiter if callees.is_empty() || 2 * stores > callees.len() => Kind::Service,
+        // "Users" behind a gateway is the service for users.
+        Kind::Clients if !callers.is_empty() && !callees.is_empty() && callees.iter().all(is_store) => Kind::Service,
+        Kind::Clients if callees.is_empty() && callers.contains(&Kind::Balancer) => Kind::Service,
+        // An "API client" is a part of a service.
+        Kind::Clients
+            if !callees.is_empty() && !callees.contains(&Kind::Balancer) && is_called_early(flowchart, node, kinds) =>
+        {
+            Kind::Service
+        }
+        kind => kind,
+    }
+}
+
+/// Returns whether the flowchart first mentions a node as the callee of something other than clients.
+fn is_called_early(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> bool {
+    let first = flowchart.edges.iter().find(|edge| edge.from == node || edge.to == node);
+    let has_other_clients = (0..node).any(|other| kinds[other] == Kind::Clients);
+    has_other_clients && first.is_some_and(|edge| edge.to == node && kinds[edge.from] == Kind::Service)
+}
+
+/// Returns whether two titles name different database products, neither of which can be a replica of the other.
+pub(super) fn are_different_products(a: &str, b: &str) -> bool {
+    let product = |title: &str| {
+        let is_product = |word: &String| PRODUCTS.iter().any(|(_, list)| is_listed(list, word));
+        // The first letters are the same in "Postgres" and "PostgreSQL".
+        words(title).into_iter().rfind(is_product).map(|word| word.chars().take(4).collect::<String>())
+    };
+    product(a).zip(product(b)).is_some_and(|(a, b)| a != b)
+}
