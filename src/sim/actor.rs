@@ -10,6 +10,7 @@ use super::config::{Config, HashedConfig, Value};
 use super::memory::BYTES_PER_WORD;
 use super::node::{Envelope, Job};
 use super::slots::{ArmedTimer, PendingOps, PendingWrite};
+use super::zones::ZoneSet;
 use super::{
     Clock, Digest, Discipline, Link, MemoryUsage, Micros, Node, NodeId, Peer, QueueState, RngStream, Rotation, Status,
     Template, Time,
@@ -197,7 +198,7 @@ pub(super) enum Effect<P: Payload> {
     Send { to: NodeId, message: P },
     Timer { slot: u32, generation: u32, due: Time },
     Write { slot: u32, generation: u32 },
-    Spawn { template: u32, rotation: Rotation },
+    Spawn { template: u32, rotation: Rotation, avoided: ZoneSet },
     Withdraw { node: NodeId },
     Terminate { node: NodeId },
     CancelRequest { from: NodeId, request_id: u64 },
@@ -369,6 +370,10 @@ impl<'a, C: Component> Context<'a, C> {
         let slot = lower.get(id as usize).or_else(|| higher.get((id as usize).checked_sub(lower.len() + 1)?));
         slot?.as_deref()
     }
+    /// Returns all other nodes, like [`Context::inspect`].
+    pub(crate) fn inspect_all(&self) -> impl Iterator<Item = &'a Node<C::Message>> + use<'a, C> {
+        self.env.others.into_iter().flatten().filter_map(Option::as_deref)
+    }
     /// Sends a message. Without a link to `to`, the message is lost and the loss is logged. A message to this node
     /// itself needs no link: it arrives immediately and is queued like any other.
     #[inline]
@@ -402,11 +407,12 @@ impl<'a, C: Component> Context<'a, C> {
     }
     /// Starts a new node with the links of its group. It boots after the template's startup time.
     pub fn spawn(&mut self, template: u32) {
-        self.env.effects.push_back(Effect::Spawn { template, rotation: Rotation::Listed });
+        self.env.effects.push_back(Effect::Spawn { template, rotation: Rotation::Listed, avoided: ZoneSet::default() });
     }
-    /// Like [`Context::spawn`], but service discovery lists the node only once it has booted.
-    pub(crate) fn spawn_unready(&mut self, template: u32) {
-        self.env.effects.push_back(Effect::Spawn { template, rotation: Rotation::ListedOnceBooted });
+    /// Like [`Context::spawn`], but service discovery lists the node only once it has booted, and it skips the
+    /// `avoided` zones.
+    pub(crate) fn spawn_unready(&mut self, template: u32, avoided: ZoneSet) {
+        self.env.effects.push_back(Effect::Spawn { template, rotation: Rotation::ListedOnceBooted, avoided });
     }
     /// Removes a node from service discovery.
     pub(crate) fn withdraw(&mut self, node: NodeId) {

@@ -68,6 +68,7 @@ pub use world::{
     HaltReason, InFlightMessage, MAX_EVENTS_PER_MICROSECOND, MAX_IN_FLIGHT, MAX_LINKS_PER_NODE, MAX_NODES, NodeNames,
     World,
 };
+pub(crate) use zones::ZoneSet;
 pub use zones::{MAX_ZONES, Zone, Zones};
 
 #[doc(hidden)]

@@ -499,7 +499,8 @@ impl<P: Payload> World<P> {
                     node.writes.push((generation, cause));
                     self.queue.push(due, ScheduledEvent::WriteDone { node: id, slot, generation });
                 }
-                Effect::Spawn { template, rotation } => {
+                Effect::Spawn { template, rotation, avoided } => {
+                    self.skip_zones(template, avoided);
                     if let Some(node) =
                         self.place(template, None, true, cause, recorder).and_then(|id| self.node_mut(id))
                     {

@@ -7,6 +7,20 @@ use super::Micros;
 /// How many zones there may be. A document that exceeds it is rejected.
 pub const MAX_ZONES: usize = 64;
 
+/// A set of zone indices.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct ZoneSet(u64);
+
+impl ZoneSet {
+    pub fn contains(self, zone: u16) -> bool {
+        self.0 >> zone & 1 == 1
+    }
+
+    pub fn set(&mut self, zone: u16, is_member: bool) {
+        self.0 = self.0 & !(1 << zone) | u64::from(is_member) << zone;
+    }
+}
+
 /// A failure domain.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Zone {

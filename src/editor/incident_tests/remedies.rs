@@ -108,3 +108,16 @@ fn a_pool_limits_running_queries_only_if_a_timeout_cancels_them() {
     });
     assert!(running[0] == 16 && running[1] <= 2, "{running:?}");
 }
+
+#[test]
+fn an_autoscaler_starts_no_replica_in_a_lost_region() {
+    let mut editor = draw("users --> lb --> api[api x2]\nsubgraph US\napi\nend\nsubgraph EU\nusers\nlb\nend");
+    set(&mut editor, "api", json!({ "zones": ["us", "eu"], "cores": 1 }));
+    set(&mut editor, "users", json!({ "config.rate": 300 }));
+    add_autoscaler(&mut editor, "api");
+    let mut run = start(&editor);
+    act(&mut run, "kill", "api-1");
+    advance(&mut run, 30);
+    let zones: Vec<_> = members(&run, "api").map(|node| node.zone).collect();
+    assert!(zones.len() > 3 && zones[1..].iter().all(|zone| *zone != zones[0]), "{zones:?}");
+}

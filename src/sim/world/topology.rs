@@ -156,6 +156,14 @@ impl<P: Payload> World<P> {
         true
     }
 
+    /// Passes the turn for a group's next node on to its first zone that is not `avoided`.
+    pub(super) fn skip_zones(&mut self, template: u32, avoided: crate::sim::ZoneSet) {
+        let Some(spec) = self.templates.get(template as usize) else { return };
+        let placed = &mut self.placed_counts[template as usize];
+        let mut turns = spec.zones.iter().cycle().skip(*placed as usize).take(spec.zones.len());
+        *placed += turns.position(|zone| !avoided.contains(*zone)).unwrap_or(0) as u32;
+    }
+
     /// Adds a node with its template's links. It boots after the startup time if `startup`, otherwise immediately.
     /// Returns `None` at the node limit or for an unknown template.
     pub fn place<R: Recorder<P>>(

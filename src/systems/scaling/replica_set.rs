@@ -2,11 +2,11 @@
 //!
 //! Like a cluster's control plane, it reads metrics and edits the service's endpoints out of band, so it needs no load
 //! balancer. A new replica gets requests once it has started. A surplus one gets no more, and is terminated when it is
-//! idle. A replica that is down is not replaced.
+//! idle. A replica that is down is not replaced, and none starts in a zone that is lost.
 
 use crate::common::calls::has_call;
-use crate::model::{ComponentKind, Node};
-use crate::sim::{CompactSort, Context, Micros, NodeId, Rotation, SortedMap, Status, Time};
+use crate::model::{CallRole, ComponentKind, Node};
+use crate::sim::{CompactSort, Context, Micros, NodeId, Rotation, SortedMap, Status, Time, Unhashed, ZoneSet};
 use crate::systems::log::topic;
 use crate::systems::queue::{Consumer, Queue};
 use crate::systems::traffic::{awaits_responses, is_server};
@@ -38,6 +38,8 @@ pub struct ReplicaSet {
     usage: SortedMap<NodeId, Usage>,
     decided_at: Option<Time>,
     stabilizer: Stabilizer,
+    /// The zones in which a server has crashed and none runs. One stays lost after its replicas have been removed.
+    lost_zones: Unhashed<ZoneSet>,
     /// When each surplus replica left the rotation.
     pub draining: SortedMap<NodeId, Time>,
     /// The metric per replica at the last decision, in percent or in jobs.
@@ -64,7 +66,10 @@ impl ReplicaSet {
         self.decided_at = Some(cx.now());
         self.usage.clear();
         let desired = self.stabilizer.next_count(count, recommended, config.stabilization, cx.now());
-        let desired = desired.min(config.most).max(config.least);
+        let lost = self.update_lost_zones(cx);
+        let zones = &cx.templates()[group as usize].zones;
+        let has_room = zones.is_empty() || zones.iter().any(|zone| !lost.contains(*zone));
+        let desired = desired.min(config.most).max(config.least).min(if has_room { u32::MAX } else { count });
         if desired != count {
             cx.measure(if desired > count { "scaled out" } else { "scaled in" }, 1);
             cx.note(tr!("scales from {count} to {desired} replicas"));
@@ -72,8 +77,17 @@ impl ReplicaSet {
         // Replicas that serve nothing go first, and then the newest.
         replicas.compact_sort_by_key(|node| (node.status != Status::Up, node.id));
         replicas.iter().skip(desired as usize).for_each(|node| cx.withdraw(node.id));
-        (count..desired).for_each(|_| cx.spawn_unready(group));
+        (count..desired).for_each(|_| cx.spawn_unready(group, lost));
         desired.saturating_sub(count)
+    }
+
+    fn update_lost_zones(&mut self, cx: &Context<Autoscaler>) -> ZoneSet {
+        for (status, is_lost) in [(Status::Crashed, true), (Status::Up, false)] {
+            let servers =
+                cx.inspect_all().filter(|node| node.status == status && CallRole::of(node.kind) != CallRole::Clients);
+            servers.filter_map(|node| node.zone).for_each(|zone| self.lost_zones.0.set(zone, is_lost));
+        }
+        self.lost_zones.0
     }
 
     /// Returns the surplus replicas that can be terminated now.
