@@ -44,7 +44,7 @@ export function showStep(screen, html, isEmbed) {
   });
   screen.querySelector(".act")?.addEventListener("click", () => {
     hasActed = true;
-    screen.querySelector(".prompt")?.replaceChildren(WAITING);
+    screen.querySelector(".prompt")?.replaceChildren(window.faultlineSays?.(WAITING) ?? WAITING);
   });
   window.faultlineActedEarly = () => hasActed;
   // The app asks just before it replaces the screen.

@@ -4,6 +4,7 @@
 import { hasCachedApp } from "../modules/cache.js";
 import { showFailure } from "../modules/failure.js";
 import { loadStep, showStep } from "../modules/first-step.js";
+import { catalogLoaded, translateStep } from "../modules/first-step-language.js";
 import { summarize } from "../modules/link.js";
 import { builtInPosters, Poster } from "../modules/poster.js";
 
@@ -43,16 +44,16 @@ function opensLesson({ isPlain, step }) {
 }
 
 /**
- * Shows the question of a step, unless the app is in another language or has already started.
+ * Shows the question of a step, unless the app has already started.
  * @param {string} name
  * @param {number} step counted from 1
  */
 async function showQuestion(name, step) {
-  // Until the app starts, the style sheet has only the system's colors.
-  if (theme !== systemTheme) return;
-  if (!/^en/.test(query.get("lang") ?? stored("faultline.language") ?? "en")) return;
-  const html = await loadStep(name, step, version);
-  if (html && loadingScreen.isConnected) showStep(loadingScreen, html, isEmbed);
+  const isTranslated = /^zh/i.test(query.get("lang") ?? stored("faultline.language") ?? "");
+  const [html] = await Promise.all([loadStep(name, step, version), isTranslated && catalogLoaded()]);
+  if (!html || !loadingScreen.isConnected) return;
+  showStep(loadingScreen, html, isEmbed);
+  if (isTranslated) translateStep(loadingScreen);
 }
 
 /** Resolves when the poster has arrived, or there is none. */
@@ -87,6 +88,7 @@ async function showPoster() {
 }
 
 loadingScreen.style.colorScheme = theme;
+document.documentElement.dataset.theme = theme;
 
 loadingScreen.classList.toggle("embedded", isEmbed);
 const headStart = new Promise((resolve) => setTimeout(resolve, HEAD_START_MS));

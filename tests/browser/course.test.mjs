@@ -43,6 +43,12 @@ for (const [path, width, height] of [
   });
 }
 
+test("the question is there before the engine in another language and theme", async (t) => {
+  const { page } = await openWithoutEngine(t, "?lang=zh-Hans&theme=dark#1.raft", { theme: "light" });
+  for (const text of await page.locator(".step :is(h2, p, button)").allTextContents()) assert.match(text, /^[^*{|]*\p{Script=Han}[^*{|]*$/u);
+  assert.equal(await page.locator("body").evaluate((body) => getComputedStyle(body).backgroundColor), "rgb(16, 21, 28)");
+});
+
 test("a press on the step's button before the engine arrives takes effect", async (t) => {
   const { page, release } = await openWithoutEngine(t, "", { width: 390, height: 844 });
   await button(page, "Kill").click();
