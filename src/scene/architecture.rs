@@ -66,18 +66,29 @@ pub(super) fn draw_bottleneck(scene: &Scene, placer: &mut TextPlacer, layer: &mu
     }
 }
 
-/// Draws one handle for each group that can call another.
+/// Returns one node of each group that can call another, with the center of its handle.
+fn handles<'a>(scene: &'a Scene) -> impl Iterator<Item = (NodeId, Point)> + 'a {
+    let templates = scene.world.templates().iter().enumerate().filter(|_| scene.view.designing);
+    let callers =
+        templates.filter(|(_, template)| find_kind(template.kind).is_some_and(|kind| kind.call_role.can_call()));
+    callers.filter_map(|(index, _)| {
+        let members = scene.world.members(index);
+        let id = *members.get(members.len() / 2)?;
+        let sprite = scene.sprite(id)?;
+        Some((id, sprite.at.offset(1.0, 0.0, scene.half_size(sprite).0 + HANDLE_RADIUS - 1.0)))
+    })
+}
+
+/// Keeps labels and queues from under the handles.
+pub(super) fn reserve_handles(scene: &Scene, placer: &mut TextPlacer) {
+    for BoundingBox { min, max } in handles(scene).map(|(_, at)| BoundingBox::around(at, HANDLE_RADIUS)) {
+        placer.reserve(min, max);
+    }
+}
+
 pub(super) fn draw_handles(scene: &Scene, list: &mut DisplayList) {
     list.handles.clear();
-    let templates = scene.world.templates().iter().enumerate().filter(|_| scene.view.designing);
-    for (index, _) in
-        templates.filter(|(_, template)| find_kind(template.kind).is_some_and(|kind| kind.call_role.can_call()))
-    {
-        let members = scene.world.members(index);
-        let Some((id, sprite)) = members.get(members.len() / 2).and_then(|id| Some((*id, scene.sprite(*id)?))) else {
-            continue;
-        };
-        let at = sprite.at.offset(1.0, 0.0, scene.half_size(sprite).0 + HANDLE_RADIUS - 1.0);
+    for (id, at) in handles(scene) {
         let pen = Pen::new(ColorRole::Focus, 1.5);
         list.over.circle(at, HANDLE_RADIUS, Some(ColorRole::Paper), Some(pen));
         list.over.line(at.offset(-4.0, 0.0, 1.0), at.offset(4.0, 0.0, 1.0), pen);

@@ -54,7 +54,7 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
         if is_placeless || narration.pins[..index].iter().any(|other| shapes(other) == shapes(pin)) {
             continue;
         }
-        let Some(at) = draw_pin(scene, list, pin, &taken) else { continue };
+        let Some(at) = draw_pin(scene, placer, list, pin, &taken) else { continue };
         taken.push(at);
         let BoundingBox { min, max } = BoundingBox::around(at, PIN_RADIUS);
         placer.reserve(min, max);
@@ -121,9 +121,13 @@ fn corner(scene: &Scene, id: NodeId, side: f32) -> Option<Point> {
     Some(sprite.at.offset(side * w, -h - 2.0, reach))
 }
 
-/// Draws a pin clear of those that are `taken`, and returns its center.
-fn draw_pin(scene: &Scene, list: &mut DisplayList, pin: &Pin, taken: &[Point]) -> Option<Point> {
+/// Draws a pin clear of those that are `taken`, and of texts where it can be. Returns its center.
+fn draw_pin(scene: &Scene, placer: &TextPlacer, list: &mut DisplayList, pin: &Pin, taken: &[Point]) -> Option<Point> {
     let is_free = |at: &Point| taken.iter().all(|other| other.distance(*at) > 2.0 * PIN_RADIUS);
+    let hides_nothing = |at: &Point| {
+        let BoundingBox { min, max } = BoundingBox::around(*at, PIN_RADIUS * 0.7);
+        is_free(at) && placer.is_free(min, max)
+    };
     let at = match pin.to.and_then(|to| scene.path(pin.from, to)) {
         Some(path) => {
             let (_, dx, dy) = path.at(0.5);
@@ -132,8 +136,9 @@ fn draw_pin(scene: &Scene, list: &mut DisplayList, pin: &Pin, taken: &[Point]) -
             if pin.is_hop {
                 draw_arrow(&mut list.live, &path, pin_color(pin.is_fault), pin.is_fault);
             }
-            let places = [0.36, 0.62, 0.18, 0.8].map(|t| path.at(t).0.offset(-dy, dx, 3.0));
-            places.into_iter().find(is_free).unwrap_or(places[0].offset(-dy, dx, 2.0 * PIN_RADIUS))
+            let places = [0.36, 0.62, 0.18, 0.8, 0.49].map(|t| path.at(t).0.offset(-dy, dx, 3.0));
+            let place = places.into_iter().find(hides_nothing).or_else(|| places.into_iter().find(is_free));
+            place.unwrap_or(places[0].offset(-dy, dx, 2.0 * PIN_RADIUS))
         }
         None => {
             let first = corner(scene, pin.from, 1.0)?;

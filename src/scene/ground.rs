@@ -115,6 +115,7 @@ fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas
         let BoundingBox { min, max } = scene.body(sprite);
         list.placer.reserve(min, max);
     }
+    super::architecture::reserve_handles(scene, &mut list.placer);
     let titles = |is_minor: bool| areas.iter().filter(move |area| area.is_minor == is_minor).map(areas::Area::title);
     for title in headings::texts(scene).into_iter().chain(titles(false)) {
         list.placer.place(&mut list.ground, title);
@@ -194,7 +195,7 @@ fn cache_key(scene: &Scene) -> u64 {
         template.calls.iter().for_each(|(callee, _)| hasher.write_word(index << 32 | u64::from(*callee)));
     }
     view.only.iter().for_each(|template| hasher.write_word(u64::from(*template) | 1 << 32));
-    (scene.collapsed.is_some(), scene.narration.pins.is_empty()).hash(&mut hasher);
+    (scene.collapsed.is_some(), scene.narration.pins.is_empty(), view.designing).hash(&mut hasher);
     // Zero is reserved for a list that was never built.
     hasher.finish() | 1
 }

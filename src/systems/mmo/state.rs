@@ -86,7 +86,13 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let map = Widget::Diagram(Diagram { aspect: (1.6, 3.0), shapes, markers });
     vec![
         Panel::new("game-world", PanelPriority::Main, "Game world, split into zones", note, map),
-        Panel::new("ticks", PanelPriority::Detail, "Work per tick", "The line is the tick budget", Widget::Bars(ticks)),
+        Panel::new(
+            "ticks",
+            PanelPriority::Detail,
+            "Work per tick",
+            "A tick is one update of the game. The line is its budget",
+            Widget::Bars(ticks),
+        ),
     ]
 }
 

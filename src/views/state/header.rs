@@ -50,12 +50,21 @@ pub(super) fn has_crosses(series: &Series) -> bool {
     !series.is_line && series.hue == Hue::Bad
 }
 
+/// Adds the meaning of a percentile's name.
+pub(super) fn spell_out(name: &str) -> &str {
+    match name {
+        "p50" => "median (p50)",
+        "p99" => "slowest 1% (p99)",
+        _ => name,
+    }
+}
+
 fn legend(panel: &Panel) -> Vec<Entry> {
     match &panel.widget {
         Widget::Plot(plot) if plot.series.len() > 1 => (plot.series.chunk_by(|a, b| a.name == b.name))
             .map(|parts| &parts[0])
             .map(|series| Entry {
-                chip: Chip::new(&series.name, series.hue, Fill::Solid),
+                chip: Chip::new(spell_out(&series.name), series.hue, Fill::Solid),
                 is_cross: has_crosses(series),
             })
             .collect(),

@@ -9,6 +9,8 @@ use super::header::has_crosses;
 use super::painter::{Font, PanelPainter, Rect};
 use super::rows::draw_row_labels;
 
+/// A narrower histogram has no room to say what its percentiles mean.
+const MIN_WIDTH_FOR_MEANINGS: f32 = 300.0;
 /// The height of the time axis.
 pub(super) const AXIS_HEIGHT: f32 = 15.0;
 /// The width of a plot's value axis.
@@ -281,6 +283,7 @@ pub(super) fn draw_histogram(painter: &mut PanelPainter, sorted: &[u64], area: R
         [("p99", 99, ColorRole::WarnText, Anchor::Start), ("p50", 50, ColorRole::Text, Anchor::End)]
     {
         let Some(value) = Widget::percentile(sorted, percent) else { continue };
+        let name = if frame.width > MIN_WIDTH_FOR_MEANINGS { super::header::spell_out(name) } else { name };
         let (at, text) = (Point::new(x(log(value.0)), area.y + 5.0), tr!("{name} {}", format_duration(value)));
         let pen = Pen::new(color, 1.25).dash(Dash::Dashed);
         painter.layer.line(Point::new(at.x, frame.y - 2.0), Point::new(at.x, frame.bottom()), pen);
