@@ -64,7 +64,9 @@ pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, C
         a.moment = pinned.into_moment(until);
     }
     scenario.apply(&mut a, &[])?;
-    scenario.apply(&mut b, &args.settings_b)?;
+    scenario.apply_silently(&mut b, &args.settings_b)?;
+    let notes_of_a = a.notes();
+    print_errors(b.notes().iter().filter(|note| !notes_of_a.contains(note)));
     if a.moment.seed != b.moment.seed {
         print_errors([&"warning: the runs have different seeds; --seed sets both".to_owned()]);
     }

@@ -108,6 +108,12 @@ pub fn resolve(text: &str, options: &RecordingOptions) -> Result<ResolvedInput, 
 }
 
 impl ResolvedInput {
+    /// Returns the link's notes, such as that its scenario has changed since it was made, and then the warnings.
+    pub fn notes(&self) -> Vec<String> {
+        let of_link = self.link.iter().flat_map(|decoded| decoded.notes.iter().cloned());
+        of_link.chain(self.warnings.iter().map(|warning| format!("warning: {warning}"))).collect()
+    }
+
     /// Replaces the seed and the given settings, and adds the warnings of the resulting scenario.
     pub fn apply_settings(&mut self, seed: Option<u64>, settings: &[(String, Value)]) -> Result<(), CliError> {
         let ResolvedInput { moment, warnings, .. } = self;

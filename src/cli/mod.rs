@@ -204,16 +204,19 @@ impl ScenarioArgs {
 
     /// Applies the seed, the fault plans and the settings, followed by `extra_settings`.
     fn apply(&self, input: &mut ResolvedInput, extra_settings: &[String]) -> Result<(), CliError> {
+        self.apply_silently(input, extra_settings)?;
+        output::print_errors(&input.notes());
+        Ok(())
+    }
+
+    /// Like [`Self::apply`], but leaves the input's notes and warnings to the caller.
+    fn apply_silently(&self, input: &mut ResolvedInput, extra_settings: &[String]) -> Result<(), CliError> {
         if let Some(link) = input.link.as_ref().filter(|link| link.is_from_other_version) {
             play::warn_if_replay_differs(link)?;
         }
         let settings = self.settings.iter().chain(extra_settings).map(|text| input::parse_setting(text));
         input.apply_settings(self.seed, &settings.collect::<Result<Vec<_>, _>>().map_err(CliError::new)?)?;
-        input::add_plans(&mut input.moment, &self.plans)?;
-        // Print the link's notes, such as that its scenario has changed since the link was made.
-        output::print_errors(input.link.iter().flat_map(|decoded| &decoded.notes));
-        output::print_errors(&input.warnings.iter().map(|warning| format!("warning: {warning}")).collect::<Vec<_>>());
-        Ok(())
+        input::add_plans(&mut input.moment, &self.plans)
     }
 
     /// Returns whether any option overrides the input.

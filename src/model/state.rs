@@ -182,13 +182,25 @@ impl Badge {
     }
 }
 
-/// What limits an architecture at one moment, in sentences with measured values.
+/// A quantity of one group of an architecture that can explain an incident.
+pub(crate) struct Gauge {
+    /// The title of its chart, which also identifies it over time.
+    pub title: String,
+    pub unit: &'static str,
+    pub value: f64,
+    /// Whether a low value is the bad one.
+    pub dips: bool,
+    /// A sentence with the value, if it is abnormal.
+    pub finding: Option<String>,
+}
+
+/// What may limit an architecture at one moment.
 #[derive(Default)]
 pub(crate) struct Diagnosis {
-    /// The groups that are down or have no capacity left.
-    pub exhausted: Vec<String>,
-    /// The groups whose threads mostly wait for another.
-    pub waiting: Vec<String>,
+    /// The running nodes and the utilization of each group.
+    pub resources: Vec<Gauge>,
+    /// The requests of each group that wait for each of its callees.
+    pub waiting: Vec<Gauge>,
 }
 
 /// Returns a node's badge, given the true time. Times in a node's state are on its own clock.
@@ -272,8 +284,8 @@ pub(crate) fn jobs_in_progress(world: &World) -> usize {
 
 pub(crate) fn diagnose(scope: &Scope) -> Diagnosis {
     let mut all = Diagnosis::default();
-    for Diagnosis { exhausted, waiting } in VIEWS.iter().map(|view| (view.diagnose)(scope)) {
-        all.exhausted.extend(exhausted);
+    for Diagnosis { resources, waiting } in VIEWS.iter().map(|view| (view.diagnose)(scope)) {
+        all.resources.extend(resources);
         all.waiting.extend(waiting);
     }
     all

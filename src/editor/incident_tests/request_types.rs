@@ -71,3 +71,11 @@ fn services_in_one_pool_get_a_warning_and_an_unknown_type_an_error() {
     let warnings = Document::from_json(&editor.tree().json()).unwrap().warnings();
     assert!(matches!(&warnings[..], [only] if only.to_string().contains("as one pool")), "{warnings:?}");
 }
+
+#[test]
+fn an_invalid_mix_is_the_only_error() {
+    let mut editor = draw("users --> lb --> cart & search");
+    set(&mut editor, "users", json!({ "config.mix": "cart 80%, search 70%" }));
+    let problems = Document::from_json(&editor.tree().json()).unwrap_err();
+    assert!(matches!(&problems[..], [problem] if problem.at.ends_with("mix")), "{problems:?}");
+}

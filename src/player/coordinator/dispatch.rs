@@ -345,6 +345,7 @@ impl Player {
     }
 
     pub(super) fn try_perform(&mut self, sim_action: SimAction) -> Result<(), String> {
+        self.check_comparable(&sim_action)?;
         let result = self.timeline.perform(sim_action.clone());
         self.is_modified |= result.is_ok();
         if result.is_ok() && self.playback.is_backward() {
@@ -388,6 +389,9 @@ impl Player {
 
     /// Changes a message's delivery time. A change in the past starts a new branch, which is replayed up to the cursor.
     fn reschedule(&mut self, change: &Reschedule) {
+        if let Err(reason) = self.check_comparable(&change.action) {
+            return self.notices.reject(&reason);
+        }
         let now = self.timeline.now();
         if change.at != now {
             self.timeline.seek(Cursor { at: change.at, steps: None });

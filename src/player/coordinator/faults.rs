@@ -3,7 +3,7 @@
 use crate::link::BaselineRun;
 use crate::player::action::FaultAction;
 use crate::player::parts::is_same_simulation;
-use crate::scenario::Document;
+use crate::scenario::{Document, SimAction};
 use crate::sim::{MAX_DURATION, Micros, Time};
 use crate::timeline::{Cursor, FaultSchedule, TimedAction};
 
@@ -54,6 +54,20 @@ impl Player {
         self.pinned().filter(|_| b.document().is_design()).is_some_and(|a| {
             !is_same_simulation(a.run().document(), b.run().document()) && a.actions() == self.actions_for(a.document())
         })
+    }
+
+    /// Refuses an action on one message while both runs must have the same faults, because only B has that message.
+    pub(super) fn check_comparable(&self, action: &SimAction) -> Result<(), String> {
+        let is_on_message = matches!(
+            action,
+            SimAction::Drop { .. } | SimAction::Hurry { .. } | SimAction::Delay { .. } | SimAction::Duplicate { .. }
+        );
+        match is_on_message && self.has_shared_faults() {
+            true => {
+                Err(tr!("only B has this message, and both runs must get the same faults; end the comparison first"))
+            }
+            false => Ok(()),
+        }
     }
 
     /// Gives the pinned run the faults of the current one.

@@ -3,7 +3,7 @@
 use crate::model::{Record, RecordKind};
 use crate::player::Player;
 use crate::player::queries::metrics::format_value;
-use crate::sim::{NodeId, Time};
+use crate::sim::{NodeId, Time, fixed};
 use crate::trace::WINDOW;
 
 use super::charts::{CHART_DURATION, ChartFrame, ChartLine, ChartModel};
@@ -23,10 +23,9 @@ pub fn node_charts(player: &Player, id: NodeId) -> Vec<ChartModel> {
             _ => {}
         }
     }
-    let frame = ChartFrame::new(player.timeline(), player.is_guided());
-    let mut charts = vec![frame.chart("incoming messages".into(), "/s", rate_lines(received, lost))];
+    let mut charts = vec![chart(player, "incoming messages".into(), "/s", rate_lines(received, lost))];
     if max_queue.values.iter().any(|value| *value > 0.0) {
-        charts.push(frame.chart("queue".into(), "", vec![max_queue.into_chart_line("")]));
+        charts.push(chart(player, "queue".into(), "", vec![max_queue.into_chart_line("")]));
     }
     charts
 }
@@ -34,7 +33,6 @@ pub fn node_charts(player: &Player, id: NodeId) -> Vec<ChartModel> {
 /// Returns a chart of sent and lost messages for each direction of a link.
 pub fn link_charts(player: &Player, a: NodeId, b: NodeId) -> Vec<ChartModel> {
     let world = &player.timeline().run().world;
-    let frame = ChartFrame::new(player.timeline(), player.is_guided());
     let direction_chart = |(from, to): (NodeId, NodeId)| {
         world.node(from)?.link(to)?;
         let (mut sent, mut lost) = (WindowSeries::new(player, "sent"), WindowSeries::new(player, "lost"));
@@ -45,9 +43,23 @@ pub fn link_charts(player: &Player, a: NodeId, b: NodeId) -> Vec<ChartModel> {
                 _ => {}
             }
         }
-        Some(frame.chart(format!("{} → {}", world.name(from), world.name(to)), "/s", rate_lines(sent, lost)))
+        Some(chart(player, format!("{} → {}", world.name(from), world.name(to)), "/s", rate_lines(sent, lost)))
     };
     [(a, b), (b, a)].into_iter().filter_map(direction_chart).collect()
+}
+
+/// Returns a chart that starts where the log does. After a seek, or in a busy run, that is later than other charts.
+fn chart(player: &Player, title: String, unit: &'static str, lines: Vec<ChartLine>) -> ChartModel {
+    let mut chart = ChartFrame::new(player.timeline(), player.is_guided()).chart(title, unit, lines);
+    let unlogged = chart.lines[0].points.iter().rfind(|(_, value)| value.is_none()).map(|(at, _)| *at);
+    let now = player.timeline().now().seconds();
+    if let Some(start) = unlogged.filter(|start| *start < now) {
+        chart.title = tr!("{} (last {} s)", chart.title, fixed(now - start, 1));
+        chart.span = (start, now);
+        chart.faults.retain(|at| *at >= start);
+        chart.lines.iter_mut().for_each(|line| line.points.retain(|(at, _)| *at > start));
+    }
+    chart
 }
 
 /// Returns the lines of a rate chart, leaving out the losses if there are none.
@@ -113,5 +125,23 @@ impl WindowSeries {
             (end.seconds(), (window >= first_complete_window).then_some(*value))
         };
         ChartLine { name: name.to_owned(), now: latest, points: (first_window..).zip(&values).map(point).collect() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::player::Action;
+
+    #[test]
+    fn a_chart_has_no_blank_part_after_a_seek() {
+        let mut player = Player::from_link("1~chat.at~120s.end", true).unwrap();
+        while player.advance_seek() {}
+        player.dispatch(Action::Seek(Time(90_000_000)));
+        while player.advance_seek() {}
+        let ChartModel { title, span, lines, .. } = &node_charts(&player, NodeId(0))[0];
+        let points = &lines[0].points;
+        assert!(title.contains("(last ") && points.iter().all(|(_, value)| value.is_some()), "{title} {points:?}");
+        assert!(points[0].0 - span.0 <= 0.5 && span.1 == 90.0, "{span:?} {points:?}");
     }
 }

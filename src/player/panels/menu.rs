@@ -110,7 +110,7 @@ fn node_menu(world: &World, document: &Document, id: NodeId) -> Vec<MenuEntry> {
     // Pause and resume share a key.
     entries.push(match node.status {
         Status::Paused => entry("Resume", 'p', SimAction::Resume { node: name() }),
-        _ => entry("Pause", 'p', SimAction::Pause { node: name() }),
+        _ => entry("Pause node", 'p', SimAction::Pause { node: name() }),
     });
     entries.push(match node.slow {
         1000 => entry("Slow down ×10", 's', SimAction::Slow { node: name(), factor: SLOW_FACTOR }),
@@ -458,7 +458,7 @@ fn multi_selection_menu(player: &Player, selected: &[NodeId]) -> Vec<MenuEntry> 
         per_node_entry("Restart", 'r', &|node| SimAction::Restart { node }),
         match any_has_status(Status::Paused) && !any_has_status(Status::Up) {
             true => per_node_entry("Resume", 'p', &|node| SimAction::Resume { node }),
-            false => per_node_entry("Pause", 'p', &|node| SimAction::Pause { node }),
+            false => per_node_entry("Pause nodes", 'p', &|node| SimAction::Pause { node }),
         },
         per_node_entry("Slow down ×10", 's', &|node| SimAction::Slow { node, factor: SLOW_FACTOR }),
         per_node_entry("Normal speed", 'S', &|node| SimAction::Slow { node, factor: 1.0 }),

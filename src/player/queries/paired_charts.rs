@@ -10,6 +10,8 @@ use super::error_chart::split_by_reason;
 use super::metrics::{format_value, round_up_scale, thinned_series, unit};
 
 pub const MAX_CHARTS: usize = 4;
+/// The title of an architecture's chart of errors.
+pub(in crate::player) const ERROR_CHART: &str = "Error rate";
 /// A chart is a few hundred pixels wide, so more points would not show.
 const MAX_POINTS: u64 = 80;
 const MIN_MOVING_WINDOW: Micros = Micros::secs(2);
@@ -24,7 +26,7 @@ pub struct PairedChart {
     /// The points of A and of B. `None` is a gap.
     pub lines: [Vec<(Time, Option<f64>)>; 2],
     /// Whether an incident shows as a dip instead of a peak.
-    dips: bool,
+    pub(in crate::player) dips: bool,
 }
 
 impl PairedChart {
@@ -87,7 +89,7 @@ fn architecture_lines(runs: [&Run; 2]) -> Vec<(String, ChartLineSpec)> {
     let lines = [
         ("Goodput", latency, Stat::Rate),
         ("Latency p99", latency, Stat::P99),
-        ("Error rate", Some(ERROR_RATE), Stat::Mean),
+        (ERROR_CHART, Some(ERROR_RATE), Stat::Mean),
         ("Backlog", first_reported(BACKLOG_METRICS, runs), Stat::Max),
     ];
     let line = |(title, metric, stat): (&str, Option<&str>, Stat)| {

@@ -1,7 +1,7 @@
 //! Validates the links that have a `call` table.
 
 use crate::common::calls::{CallConfig, ROUTE_SETTINGS, call_settings_kind};
-use crate::common::request_type::{MAX_TYPES, READ, TypeFilter, WRITE};
+use crate::common::request_type::{MAX_TYPES, Mix, READ, TypeFilter, WRITE};
 use crate::model::CallRole;
 use crate::scenario::schema::Reader;
 use crate::scenario::templates::to_released;
@@ -13,6 +13,12 @@ impl Document {
         if self.request_types().len() > MAX_TYPES {
             reader.report_in(ProblemKind::LimitExceeded, "groups", &tr!("expected at most {MAX_TYPES} request types"));
         }
+    }
+
+    /// Returns whether a mix has an error of its own, so that the types that it was meant to have are unknown.
+    fn has_invalid_mix(&self) -> bool {
+        let mut mixes = self.groups.iter().filter_map(|group| group.config.get("mix"));
+        mixes.any(|mix| Mix::from_value(mix, FieldKind::Script).is_err())
     }
 
     pub(super) fn check_call(&self, link: &LinkRule, reader: &mut Reader) {
@@ -46,7 +52,7 @@ impl Document {
             let sent = self.request_types();
             if role == Some(CallRole::Worker) {
                 return reader.report_in(ProblemKind::Conflict, "call.types", &tr!("a job has no request type"));
-            } else if !sent.contains(&named) {
+            } else if !sent.contains(&named) && !self.has_invalid_mix() {
                 reader.report_unknown_in("call.types", "request type", &named, &mut sent.iter().map(|sent| &**sent));
             }
         }

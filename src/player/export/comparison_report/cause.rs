@@ -2,10 +2,11 @@
 
 use crate::common::failure::FailureReason;
 use crate::common::request_type::with_metrics;
-use crate::model::state::{diagnose, format_percent};
+use crate::model::RecordKind;
+use crate::model::state::{Diagnosis, Gauge, diagnose, format_percent};
 use crate::player::queries::outcome::format_seconds;
 use crate::player::queries::state_view::scope;
-use crate::sim::{Micros, fixed};
+use crate::sim::{Micros, RecordId, Time, fixed};
 use crate::timeline::Timeline;
 use crate::trace::Stat;
 
@@ -15,24 +16,46 @@ use super::events;
 const WINDOW: Micros = Micros::secs(3);
 /// Retries that add a smaller share to the requests are not named.
 const MIN_AMPLIFICATION: f64 = 0.1;
-/// The number of request types, and of resources, that are named.
+/// The number of request types that are named.
 const MAX_NAMED: usize = 4;
+/// The number of resources, and of waiting callers, that are named for each run.
+const MAX_FINDINGS: usize = 3;
 
-/// Returns a paragraph for each run at its cursor, or none if they are not architectures.
-pub fn explain(sides: [&Timeline; 2]) -> Vec<String> {
-    let Some((effects_a, effects_b)) = effects(sides[0]).zip(effects(sides[1])) else { return Vec::new() };
-    let now = format_seconds(sides[0].now());
+#[derive(Default)]
+pub struct Cause {
+    /// One for each run.
+    pub paragraphs: Vec<String>,
+    /// The titles of the [`gauges`] that the paragraphs quote.
+    pub quoted: Vec<String>,
+    pub example: Option<Example>,
+}
+
+/// A request of A that shows the incident.
+pub struct Example {
+    /// The record with which its client ended it, and that record's time.
+    pub end: (RecordId, Time),
+    pub is_failure: bool,
+}
+
+/// Explains both runs at their cursors. Returns `None` if they are not architectures.
+pub fn explain(sides: [&Timeline; 2]) -> Option<Cause> {
+    let (effects_a, effects_b) = effects(sides[0]).zip(effects(sides[1]))?;
+    let (now, mut quoted) = (format_seconds(sides[0].now()), Vec::new());
     let fault = events::first_fault(sides[0]);
     let mut before =
         Vec::from_iter(fault.map(|(at, text)| tr!("The incident begins at {}: {text}.", format_seconds(at))));
     before.push(tr!("In A at {now}, {effects_a}."));
-    before.extend(mechanism(
-        sides[0],
-        tr!("No node was down and no thread pool was full, so the run shows no single cause."),
-    ));
+    let no_cause = tr!("No node was down and no thread pool was full, so the run shows no single cause.");
+    before.extend(mechanism(sides[0], no_cause, &mut quoted));
     let mut after = vec![tr!("In B at {now}, {effects_b}.")];
-    after.extend(mechanism(sides[1], tr!("No node was down and no thread pool was full.")));
-    vec![before.join(" "), after.join(" ")]
+    after.extend(mechanism(sides[1], tr!("No node was down and no thread pool was full."), &mut quoted));
+    Some(Cause { paragraphs: vec![before.join(" "), after.join(" ")], quoted, example: example(sides[0]) })
+}
+
+/// Returns every quantity that an explanation can quote, at the cursor.
+pub fn gauges(timeline: &Timeline) -> impl Iterator<Item = Gauge> {
+    let Diagnosis { resources, waiting } = diagnose(&scope(timeline, None));
+    resources.into_iter().chain(waiting).chain([repeated_calls(timeline)])
 }
 
 fn rate(timeline: &Timeline, metric: &str) -> f64 {
@@ -63,19 +86,44 @@ fn effects(timeline: &Timeline) -> Option<String> {
     })
 }
 
-/// Returns sentences on the exhausted resources, the waiting callers, the most common error and the retries.
-fn mechanism(timeline: &Timeline, otherwise: String) -> Vec<String> {
-    let mut diagnosis = diagnose(&scope(timeline, None));
-    diagnosis.exhausted.extend(diagnosis.exhausted.is_empty().then_some(otherwise));
-    let mut sentences: Vec<String> = diagnosis.exhausted.into_iter().take(MAX_NAMED).collect();
-    sentences.extend(diagnosis.waiting.into_iter().take(MAX_NAMED));
-    let reasons = FailureReason::ALL.into_iter().map(|reason| (rate(timeline, reason.metric().name), reason));
-    let commonest = reasons.filter(|(rate, _)| *rate > 0.0).max_by(|a, b| a.0.total_cmp(&b.0));
-    sentences.extend(commonest.map(|(_, reason)| tr!("The most common error was “{}”.", reason.label())));
-    let (requests, repeats) = (rate(timeline, "arrivals"), rate(timeline, "retries") + rate(timeline, "hedges"));
-    if repeats > MIN_AMPLIFICATION * requests {
-        let [repeats, requests] = [repeats, requests].map(|rate| fixed(rate, 0));
-        sentences.push(tr!("Retries and hedges added {repeats} calls per second to the {requests} requests."));
+/// Returns sentences on the exhausted resources, the waiting callers, the retries and the most common error. Adds the
+/// gauges that they quote to `quoted`.
+fn mechanism(timeline: &Timeline, otherwise: String, quoted: &mut Vec<String>) -> Vec<String> {
+    let Diagnosis { resources, waiting } = diagnose(&scope(timeline, None));
+    let mut sentences = Vec::from_iter(resources.iter().all(|gauge| gauge.finding.is_none()).then_some(otherwise));
+    for gauges in [resources, waiting, vec![repeated_calls(timeline)]] {
+        let findings = gauges.into_iter().filter_map(|gauge| Some((gauge.finding?, gauge.title)));
+        for (finding, title) in findings.take(MAX_FINDINGS) {
+            sentences.push(finding);
+            quoted.extend((!quoted.contains(&title)).then_some(title));
+        }
     }
+    sentences.extend(commonest_error(timeline).map(|reason| tr!("The most common error was “{}”.", reason.label())));
     sentences
+}
+
+fn commonest_error(timeline: &Timeline) -> Option<FailureReason> {
+    let reasons = FailureReason::ALL.into_iter().map(|reason| (rate(timeline, reason.metric().name), reason));
+    reasons.filter(|(rate, _)| *rate > 0.0).max_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, reason)| reason)
+}
+
+fn repeated_calls(timeline: &Timeline) -> Gauge {
+    let (arrivals, value) = (rate(timeline, "arrivals"), rate(timeline, "retries") + rate(timeline, "hedges"));
+    let [repeats, requests] = [value, arrivals].map(|rate| fixed(rate, 0));
+    let finding = (value > MIN_AMPLIFICATION * arrivals)
+        .then(|| tr!("Retries and hedges added {repeats} calls per second to the {requests} requests."));
+    Gauge { title: tr!("Retries and hedges"), unit: "/s", value, dips: false, finding }
+}
+
+/// Returns the slowest recent request that failed, or else the slowest that succeeded.
+fn example(timeline: &Timeline) -> Option<Example> {
+    let recent = timeline.log().since(Time(timeline.now().0.saturating_sub(WINDOW.0)));
+    let ends = recent.filter_map(|record| match record.what {
+        RecordKind::Measure { name: name @ ("refused" | "abandoned" | "sojourn"), value } => {
+            Some((name != "sojourn", value, record))
+        }
+        _ => None,
+    });
+    let (is_failure, _, record) = ends.max_by_key(|(is_failure, latency, _)| (*is_failure, *latency))?;
+    Some(Example { end: (record.id, record.at), is_failure })
 }

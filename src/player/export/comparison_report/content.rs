@@ -1,53 +1,86 @@
 //! What a report says, and in which order.
 
 use crate::editor::DEFAULT_TITLE;
-use crate::link::{self, BaselineRun, ViewState};
+use crate::link::{self, BaselineRun, FOLLOW_VIEW, SelectedItem, ViewState};
 use crate::player::export::table::{Table, TableRow};
 use crate::player::queries::comparison::{TIME_TO_RECOVER, compare_verdicts, latency_metric, property_title};
 use crate::player::queries::differences::{differences, written_settings};
 use crate::player::queries::outcome::{Outcome, SIDE_LETTERS, format_seconds, seeds_note};
+use crate::player::queries::paired_charts::{ERROR_CHART, PairedChart};
 use crate::player::text::translated;
 use crate::timeline::{Cursor, Timeline};
 
-use super::{Block, Highlight, Report, Snapshot, events, figures};
+use super::cause::Example;
+use super::{Block, Highlight, Link, Report, Snapshot, events, figures};
 
 pub const MAX_HIGHLIGHTS: usize = 3;
 /// The number of changes, and of rows of settings, that are listed. The link has the rest.
 const MAX_LISTED: usize = 80;
 
-/// Writes the report of two finished runs.
-pub(super) fn write(sides: [&Timeline; 2], outcome: &Outcome, snapshot: Snapshot, base_url: &str) -> Report {
+/// Writes the report of two finished runs. `gauges` has a chart for each finding of the snapshot's cause.
+pub(super) fn write(
+    sides: [&Timeline; 2],
+    outcome: &Outcome,
+    snapshot: Snapshot,
+    gauges: Vec<PairedChart>,
+    base_url: &str,
+) -> Report {
     let results = Table::of_outcome(outcome);
-    let Snapshot { at: drawn_at, designs, causes } = snapshot;
+    let Snapshot { at: drawn_at, designs, cause } = snapshot;
     // Without an incident, there is nothing to explain.
     let has_incident = !outcome.faults.is_empty() || outcome.rows.iter().any(|row| row.name == TIME_TO_RECOVER);
-    let mut blocks: Vec<Block> = causes.into_iter().filter(|_| has_incident).map(Block::Paragraph).collect();
+    let has_cause = has_incident && !cause.paragraphs.is_empty();
+    let mut blocks: Vec<Block> = cause.paragraphs.into_iter().filter(|_| has_cause).map(Block::Paragraph).collect();
     blocks.extend(summary(sides, outcome, &results));
     let mut section = |heading: String, content: Vec<Block>| {
         blocks.push(Block::Heading(heading));
         blocks.extend(content);
     };
+    let (mut evidence, others): (Vec<&PairedChart>, _) =
+        outcome.charts.iter().partition(|chart| has_cause && chart.title == ERROR_CHART);
+    evidence.extend(gauges.iter().filter(|_| has_cause));
+    let charts = |charts: Vec<&PairedChart>| {
+        Block::Charts(charts.into_iter().map(|chart| figures::chart(chart, outcome)).collect())
+    };
+    if !evidence.is_empty() {
+        section(tr!("Evidence"), vec![charts(evidence)]);
+    }
     section(tr!("Changes from A to B"), vec![changes(sides)]);
     let faults = events::table("Event", sides.map(events::faults));
     section(tr!("Faults"), vec![faults.map_or_else(|| Block::Paragraph(tr!("No fault was injected.")), Block::Table)]);
-    let charts = outcome.charts.iter().map(|chart| figures::chart(chart, outcome)).collect();
-    section(tr!("Results"), vec![Block::Charts(charts), Block::Table(results), Block::Note(seeds_note(outcome.seeds))]);
+    section(tr!("Results"), vec![charts(others), Block::Table(results), Block::Note(seeds_note(outcome.seeds))]);
     let designs = designs.into_iter().map(|figure| Block::Design(Box::new(figure))).collect();
     section(tr!("Both designs at {}", format_seconds(drawn_at)), designs);
     section(tr!("Properties"), properties(sides));
     section(tr!("Assumptions"), assumptions(sides));
-    section(tr!("Reproduce"), reproduction(sides, base_url));
+    let url = comparison_url(sides, outcome, base_url);
+    let example = cause.example.filter(|_| has_cause).map(|example| example_link(sides[0], &example, base_url));
+    section(tr!("Reproduce"), reproduction(sides, &url, example));
+    Report { title: title(sides), blocks, url }
+}
 
-    let [a, b] = sides.map(BaselineRun::from_timeline);
+fn title(sides: [&Timeline; 2]) -> String {
+    let [a, b] = sides.map(|side| side.run().document().title.clone());
     let first_fault = events::first_fault(sides[0]).map(|(_, text)| text);
-    let subject = first_fault.filter(|_| b.document.title == DEFAULT_TITLE).unwrap_or_else(|| b.document.title.clone());
-    let title = match a.document.title == b.document.title {
-        true => tr!("{}: before and after", subject),
-        false => format!("{} → {}", translated(&a.document.title), translated(&b.document.title)),
-    };
+    match a == b {
+        true => tr!("{}: before and after", first_fault.filter(|_| b == DEFAULT_TITLE).unwrap_or(b)),
+        false => format!("{} → {}", translated(&a), translated(&b)),
+    }
+}
+
+fn comparison_url(sides: [&Timeline; 2], outcome: &Outcome, base_url: &str) -> String {
+    let [a, b] = sides.map(BaselineRun::from_timeline);
     let view = ViewState { playing: false, pinned: Some(a), ..ViewState::default() };
-    let fragment = link::write(&b.into_moment(Cursor { at: outcome.until, steps: None }), &view).fragment;
-    Report { title, blocks, url: link::address(base_url, &fragment) }
+    link::address(base_url, &link::write(&b.into_moment(Cursor { at: outcome.until, steps: None }), &view).fragment)
+}
+
+/// Returns a link that plays one request of A hop by hop.
+fn example_link(a: &Timeline, &Example { end: (record, at), is_failure }: &Example, base_url: &str) -> Link {
+    let (views, selection) = (vec![FOLLOW_VIEW.to_owned()], Some(SelectedItem::Message(record.0)));
+    let view = ViewState { playing: true, views, selection, ..ViewState::default() };
+    let moment = BaselineRun::from_timeline(a).into_moment(Cursor { at, steps: None });
+    let label = if is_failure { tr!("Follow a failing request of A") } else { tr!("Follow a slow request of A") };
+    Link { label, url: link::address(base_url, &link::write(&moment, &view).fragment) }
 }
 
 fn summary(sides: [&Timeline; 2], outcome: &Outcome, results: &Table) -> Vec<Block> {
@@ -130,12 +163,18 @@ fn assumptions(sides: [&Timeline; 2]) -> Vec<Block> {
     [Block::List(notes), Block::Table(table)].into_iter().chain(omitted).collect()
 }
 
-fn reproduction([a, b]: [&Timeline; 2], base_url: &str) -> Vec<Block> {
+fn reproduction([a, b]: [&Timeline; 2], url: &str, example: Option<Link>) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    let is_fragment = url.starts_with('#');
+    if let Some(example) = example {
+        blocks.extend(is_fragment.then(|| Block::Paragraph(example.label.clone())));
+        blocks.push(Block::Link(example));
+    }
     let seeds = tr!("The link replays both runs exactly: A with seed {}, and B with seed {}.", a.seed(), b.seed());
-    let mut blocks = vec![Block::Paragraph(seeds)];
-    if base_url.is_empty() {
+    blocks.push(Block::Paragraph(seeds));
+    if is_fragment {
         blocks.push(Block::Note(tr!("Append it to the address of a Faultline site, or pass it to faultline compare.")));
     }
-    blocks.push(Block::Link(tr!("Open the comparison in Faultline")));
+    blocks.push(Block::Link(Link { label: tr!("Open the comparison in Faultline"), url: url.to_owned() }));
     blocks
 }

@@ -5,7 +5,7 @@ use crate::scene::svg::{self, Escaped, FONTS};
 use crate::scene::{ColorRole, Theme, View};
 
 use super::figures::Figure;
-use super::{Block, Highlight, Report};
+use super::{Block, Highlight, Link, Report};
 
 const STYLE: &str = include_str!("report.css");
 /// The variables of the style sheet, which the app defines too.
@@ -50,9 +50,9 @@ impl Report {
                 Block::Charts(charts) => {
                     division("report-charts", charts.iter().map(|chart| figure(chart, theme)).collect())
                 }
-                Block::Link(_) if self.url.starts_with('#') => element("code", &self.url),
-                Block::Link(label) => {
-                    format!("<p><a href=\"{}\" target=\"_blank\">{}</a></p>", Escaped(&self.url), Escaped(label))
+                Block::Link(Link { url, .. }) if url.starts_with('#') => element("code", url),
+                Block::Link(Link { label, url }) => {
+                    format!("<p><a href=\"{}\" target=\"_blank\">{}</a></p>", Escaped(url), Escaped(label))
                 }
             };
             out.push('\n');

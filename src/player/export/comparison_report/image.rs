@@ -9,7 +9,7 @@ use crate::views::Rect;
 
 use super::content::MAX_HIGHLIGHTS;
 use super::figures::{CONTENT_WIDTH, Figure};
-use super::{Block, Highlight, Report};
+use super::{Block, Highlight, Link, Report};
 
 const MARGIN: f32 = 40.0;
 const GAP: f32 = 10.0;
@@ -21,36 +21,39 @@ const CORNER_RADIUS: f32 = 8.0;
 const MODULE: f32 = 2.0;
 
 impl Report {
-    /// Returns an SVG image whose link can be clicked. Its description holds the link too.
+    /// Returns an SVG image whose links can be clicked. Its description holds the comparison's link too.
     pub fn svg(&self) -> String {
-        let mut list = DisplayList::default();
-        let mut link_top = 0;
-        let view = self.draw(&mut list, &mut |sheet, label| {
-            link_top = sheet.area.y as u32;
-            match self.url.starts_with('#') {
-                true => sheet.paragraph(&self.url, Font::NOTE, 0.0),
+        let (mut list, mut anchors) = (DisplayList::default(), String::new());
+        let view = self.draw(&mut list, &mut |sheet, Link { label, url }| {
+            anchors += &format!(
+                "<a href=\"{}\"><rect y=\"{}\" width=\"100%\" height=\"{}\" fill-opacity=\"0\"/></a>\n",
+                Escaped(url),
+                sheet.area.y as u32,
+                Font::BODY.line_height() as u32
+            );
+            match url.starts_with('#') {
+                true => sheet.paragraph(url, Font::NOTE, 0.0),
                 false => sheet.paragraph(label, Font::BODY.color(ColorRole::Focus), 0.0),
             }
         });
-        let link = format!(
-            "<a href=\"{}\"><rect y=\"{link_top}\" width=\"100%\" height=\"{}\" fill-opacity=\"0\"/></a>\n</svg>",
-            Escaped(&self.url),
-            Font::BODY.line_height() as u32
-        );
-        svg::paint(&list, &view, &self.title, &self.url).replace("</svg>", &link)
+        svg::paint(&list, &view, &self.title, &self.url).replace("</svg>", &(anchors + "</svg>"))
     }
 
-    /// Draws the report for a PNG, with its link as a QR code. Returns the view to paint it with.
+    /// Draws the report for a PNG, with its links as QR codes. Returns the view to paint it with.
     pub fn draw_for_pixels(&self, list: &mut DisplayList) -> View {
-        self.draw(list, &mut |sheet, _| match QrCode::encode_text(&self.url, QrCodeEcc::Low) {
-            Ok(code) => draw_qr_code(sheet, &code),
+        self.draw(list, &mut |sheet, Link { label, url }| match QrCode::encode_text(url, QrCodeEcc::Low) {
+            Ok(code) => {
+                sheet.paragraph(label, Font::NOTE, 0.0);
+                sheet.take(GAP);
+                draw_qr_code(sheet, &code);
+            }
             Err(_) => {
                 sheet.paragraph(&tr!("The link is too long for a QR code. The other formats have it."), Font::NOTE, 0.0)
             }
         })
     }
 
-    fn draw(&self, list: &mut DisplayList, draw_link: &mut dyn FnMut(&mut Sheet, &str)) -> View {
+    fn draw(&self, list: &mut DisplayList, draw_link: &mut dyn FnMut(&mut Sheet, &Link)) -> View {
         let mut sheet =
             Sheet { list, area: Rect { x: MARGIN, y: MARGIN, width: CONTENT_WIDTH, height: f32::INFINITY } };
         sheet.paragraph(&self.title, TITLE_FONT, 0.0);
@@ -72,7 +75,7 @@ impl Report {
                     draw_border(sheet.list, area);
                 }
                 Block::Charts(charts) => charts.chunks(2).for_each(|row| draw_chart_row(&mut sheet, row)),
-                Block::Link(label) => draw_link(&mut sheet, label),
+                Block::Link(link) => draw_link(&mut sheet, link),
             }
         }
         let height = (sheet.area.y + MARGIN).ceil();

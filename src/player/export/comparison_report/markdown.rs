@@ -5,7 +5,7 @@ use crate::player::export::markdown::{MarkdownText, escape_link_destination};
 use crate::player::export::table::Table;
 
 use super::figures::Figure;
-use super::{Block, Highlight, Report};
+use super::{Block, Highlight, Link, Report};
 
 impl Report {
     pub fn markdown(&self) -> String {
@@ -29,9 +29,9 @@ impl Report {
                     let legend = tr!("A is brown and B is blue. In a table, a dash is an interval without samples.");
                     format!("{legend}\n\n{}", charts.iter().map(figure).collect::<Vec<_>>().join("\n"))
                 }
-                Block::Link(_) if self.url.starts_with('#') => format!("```text\n{}\n```\n", self.url),
-                Block::Link(label) => {
-                    format!("[{}]({})\n", MarkdownText(label), escape_link_destination(&link::for_markdown(&self.url)))
+                Block::Link(Link { url, .. }) if url.starts_with('#') => format!("```text\n{url}\n```\n"),
+                Block::Link(Link { label, url }) => {
+                    format!("[{}]({})\n", MarkdownText(label), escape_link_destination(&link::for_markdown(url)))
                 }
             };
         }

@@ -4,6 +4,7 @@ mod cause;
 mod content;
 mod events;
 mod figures;
+mod gauges;
 mod html;
 mod image;
 mod markdown;
@@ -17,7 +18,9 @@ use crate::scene::Theme;
 use crate::sim::Time;
 
 use super::table::Table;
+use cause::Cause;
 use figures::Figure;
+use gauges::GaugeHistory;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReportFormat {
@@ -66,8 +69,13 @@ enum Block {
     Design(Box<Figure>),
     /// Charts, two in a row.
     Charts(Vec<Figure>),
-    /// The label of a link to the report's URL.
-    Link(String),
+    Link(Link),
+}
+
+struct Link {
+    label: String,
+    /// Only a fragment if the simulator's address is unknown.
+    url: String,
 }
 
 struct Highlight {
@@ -86,6 +94,7 @@ pub struct ReportBuilder {
     /// The time at which the canvases are drawn.
     drawn_at: Time,
     snapshot: Option<Snapshot>,
+    history: GaugeHistory,
 }
 
 /// What the report shows of both runs at one moment of the incident.
@@ -93,15 +102,14 @@ pub struct ReportBuilder {
 struct Snapshot {
     at: Time,
     designs: Vec<Figure>,
-    /// The paragraphs that say why.
-    causes: Vec<String>,
+    cause: Cause,
 }
 
 impl ReportBuilder {
     /// `analysis` must be at its start.
     pub fn new(analysis: Analysis, known: Option<Rc<Outcome>>) -> ReportBuilder {
         let drawn_at = figures::time_to_draw(analysis.sides()).min(analysis.until());
-        ReportBuilder { analysis, known, drawn_at, snapshot: None }
+        ReportBuilder { history: GaugeHistory::new(analysis.until()), analysis, known, drawn_at, snapshot: None }
     }
 
     pub fn analysis(&self) -> &Analysis {
@@ -110,13 +118,20 @@ impl ReportBuilder {
 
     /// Takes up to `budget` steps on each side. Returns whether the runs are finished.
     pub fn advance(&mut self, budget: u64) -> Result<bool, Problem> {
-        if self.snapshot.is_some() {
-            return self.analysis.advance(budget);
+        let has_gauges = self.analysis.sides()[0].document().has_calls();
+        let sample_at = Some(self.history.due()).filter(|at| has_gauges && *at <= self.analysis.until());
+        let snapshot_at = self.snapshot.is_none().then_some(self.drawn_at);
+        let Some(stop) = sample_at.into_iter().chain(snapshot_at).min() else { return self.analysis.advance(budget) };
+        if !self.analysis.advance_to(stop, budget) {
+            return Ok(false);
         }
-        if self.analysis.advance_to(self.drawn_at, budget) {
-            let sides = self.analysis.sides();
-            let (designs, causes) = (figures::designs(sides).into(), cause::explain(sides));
-            self.snapshot = Some(Snapshot { at: self.drawn_at, designs, causes });
+        let sides = self.analysis.sides();
+        if sample_at == Some(stop) {
+            self.history.sample(sides);
+        }
+        if snapshot_at == Some(stop) {
+            let (designs, cause) = (figures::designs(sides).into(), cause::explain(sides).unwrap_or_default());
+            self.snapshot = Some(Snapshot { at: stop, designs, cause });
         }
         Ok(false)
     }
@@ -125,6 +140,8 @@ impl ReportBuilder {
     pub fn finish(mut self, base_url: &str) -> Result<Report, Problem> {
         while !self.advance(u64::MAX)? {}
         let outcome = self.known.unwrap_or_else(|| Rc::new(self.analysis.outcome()));
-        Ok(content::write(self.analysis.sides(), &outcome, self.snapshot.unwrap_or_default(), base_url))
+        let snapshot = self.snapshot.unwrap_or_default();
+        let gauges = snapshot.cause.quoted.iter().filter_map(|title| self.history.take(title)).collect();
+        Ok(content::write(self.analysis.sides(), &outcome, snapshot, gauges, base_url))
     }
 }

@@ -296,3 +296,44 @@ fn an_added_component_is_one_change() {
         .replace("links = [", r#"links = [{ between = ["api", "cache"], call = {} }, "#);
     assert_eq!(comparison_sides(&compare_texts(SHOP, &cached, 1)).unwrap(), ["without cache", "with cache"]);
 }
+
+#[test]
+fn each_finding_has_a_chart_and_a_failing_request_can_be_followed() {
+    let outage = format!("{SHOP}{OUTAGE}").replace(r#"timeout = "2s""#, r#"timeout = "1s", retries = 1"#);
+    let fixed = outage.replace(r#""db"], call = {}"#, r#""db"], call = { timeout = "100ms", optional = true }"#);
+    let report = compare_texts(&outage, &fixed, 12).report("");
+    let evidence = report.split("\n## ").find(|section| section.starts_with("Evidence")).unwrap();
+    for chart in [
+        "Error rate · A: peak 100 %",
+        "Running nodes of db · A: lowest 0 · B: lowest 0",
+        "Utilization of api · A: peak 100 %",
+        "Requests in api waiting for db · A: peak 32",
+        "Retries and hedges",
+    ] {
+        assert!(evidence.contains(chart), "{chart}: {evidence}");
+    }
+    let link = report.lines().skip_while(|line| *line != "Follow a failing request of A").nth(3).unwrap();
+    let mut player = Player::from_link(link, true).unwrap();
+    while !player.is_following() && player.timeline().now().seconds() < 25.0 {
+        player.frame(0.016);
+    }
+    let (start, parts) = player.shown_story().unwrap().path.clone().unwrap();
+    assert!(
+        start.seconds() > 10.0 && parts.iter().any(|(spent, _)| *spent == crate::story::Spent::Timeout),
+        "{parts:?}"
+    );
+}
+
+#[test]
+fn one_message_cannot_be_changed_while_two_designs_share_their_faults() {
+    let mut player = compare_texts(SHOP, &SHOP.replace("count = 2", "count = 3"), 5);
+    while player.timeline().run().world.in_flight() == 0 {
+        player.dispatch(Action::StepOn);
+    }
+    let message = player.timeline().run().world.flights().next().unwrap().record.0;
+    player.dispatch(Action::Act(SimAction::Drop { message }));
+    assert!(player.timeline().actions().is_empty() && player.pinned().unwrap().actions().is_empty());
+    player.dispatch(Action::Compare(CompareAction::Unpin));
+    player.dispatch(Action::Act(SimAction::Drop { message }));
+    assert_eq!(player.timeline().actions().len(), 1);
+}

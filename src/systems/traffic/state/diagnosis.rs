@@ -1,50 +1,64 @@
 //! Names the resources that have run out in an architecture, and the threads that wait for them.
 
-use crate::model::state::{Diagnosis, SATURATION_THRESHOLD, Scope, format_percent};
-use crate::model::{CallRole, Node};
-use crate::sim::{SortedMap, Status};
+use crate::model::state::{Diagnosis, Gauge, SATURATION_THRESHOLD, Scope, format_percent};
+use crate::model::{CallRole, Node, World};
+use crate::sim::Status;
 
 use super::super::dependencies::Dependencies;
 use super::super::wiring::dependencies_of;
-use super::utilization::group_loads;
+use super::utilization::{GroupLoad, group_loads};
 
 pub fn diagnose(scope: &Scope) -> Diagnosis {
     let world = scope.world;
-    let nodes = |group: usize| world.members(group).iter().filter_map(|id| world.node(*id));
-    let mut diagnosis = Diagnosis::default();
-    for group in scope.groups() {
-        let (name, count) = (world.group_name(group as u32), nodes(group).count());
-        let starting = nodes(group).filter(|node| node.status == Status::Starting).count();
-        let down = nodes(group).filter(|node| node.status != Status::Up).count() - starting;
-        if down > 0 {
-            diagnosis.exhausted.push(tr!("{name} had {down} of {count} nodes down."));
+    let mut resources: Vec<Gauge> = scope.groups().map(|group| running_nodes(world, group as u32)).collect();
+    resources.extend(group_loads(scope).iter().map(|load| utilization(world, load)));
+    Diagnosis { resources, waiting: scope.groups().flat_map(|group| waiting_requests(world, group as u32)).collect() }
+}
+
+fn nodes(world: &World, group: u32) -> impl Iterator<Item = &Node> {
+    world.members(group as usize).iter().filter_map(|id| world.node(*id))
+}
+
+fn running_nodes(world: &World, group: u32) -> Gauge {
+    let (name, count) = (world.group_name(group), nodes(world, group).count());
+    let [up, starting] =
+        [Status::Up, Status::Starting].map(|status| nodes(world, group).filter(|node| node.status == status).count());
+    let finding = match count - up - starting {
+        0 if starting == 0 => None,
+        0 => Some(tr!("{name} had {starting} of {count} nodes still starting.")),
+        down => Some(tr!("{name} had {down} of {count} nodes down.")),
+    };
+    Gauge { title: tr!("Running nodes of {name}"), unit: "", value: up as f64, dips: true, finding }
+}
+
+fn utilization(world: &World, load: &GroupLoad) -> Gauge {
+    let name = world.group_name(load.template);
+    let running = || nodes(world, load.template).filter(|node| node.status == Status::Up);
+    let slots: u32 = running().map(|node| node.machine.cores).sum();
+    let (used, queued) = (format_percent(load.total()), running().map(Node::queue_len).sum::<usize>());
+    let finding = match CallRole::of(world.templates()[load.template as usize].kind) {
+        _ if load.total() < SATURATION_THRESHOLD => None,
+        CallRole::Database => {
+            Some(tr!("{name} used {used} of its {slots} query slots, with {queued} requests queued."))
         }
-        if starting > 0 {
-            diagnosis.exhausted.push(tr!("{name} had {starting} of {count} nodes still starting."));
-        }
-    }
-    for load in group_loads(scope).iter().filter(|load| load.total() >= SATURATION_THRESHOLD) {
-        let (group, name) = (load.template as usize, world.group_name(load.template));
-        let running = || nodes(group).filter(|node| node.status == Status::Up);
-        let slots: u32 = running().map(|node| node.machine.cores).sum();
-        let (used, queued) = (format_percent(load.total()), running().map(Node::queue_len).sum::<usize>());
-        diagnosis.exhausted.push(match CallRole::of(world.templates()[group].kind) {
-            CallRole::Database => tr!("{name} used {used} of its {slots} query slots, with {queued} requests queued."),
-            _ => tr!("{name} used {used} of its {slots} threads, with {queued} requests queued."),
-        });
-    }
-    for group in scope.groups() {
-        let mut waiting: SortedMap<u32, usize> = SortedMap::new();
-        for callee in nodes(group).filter_map(dependencies_of).flat_map(Dependencies::awaited_groups) {
-            *waiting.or_default(callee) += 1;
-        }
-        let slots: u32 = nodes(group).map(|node| node.machine.cores).sum();
-        let most = waiting.iter().max_by_key(|(_, count)| **count);
+        _ => Some(tr!("{name} used {used} of its {slots} threads, with {queued} requests queued.")),
+    };
+    let value = 100.0 * f64::from(load.total());
+    Gauge { title: tr!("Utilization of {name}"), unit: " %", value, dips: false, finding }
+}
+
+/// Returns a gauge for each callee of a group.
+fn waiting_requests(world: &World, group: u32) -> impl Iterator<Item = Gauge> {
+    let awaited: Vec<u32> =
+        nodes(world, group).filter_map(dependencies_of).flat_map(Dependencies::awaited_groups).collect();
+    let slots: u32 = nodes(world, group).map(|node| node.machine.cores).sum();
+    world.templates()[group as usize].calls.iter().map(move |(callee, _)| {
+        let count = awaited.iter().filter(|awaited| *awaited == callee).count();
+        let (name, callee) = (world.group_name(group), world.group_name(*callee));
         // A few calls are always in flight.
-        if let Some((callee, count)) = most.filter(|(_, count)| 2 * **count >= slots.max(2) as usize) {
-            let (name, callee) = (world.group_name(group as u32), world.group_name(*callee));
-            diagnosis.waiting.push(tr!("{count} requests in {name} were waiting for {callee}."));
-        }
-    }
-    diagnosis
+        let is_many = 2 * count >= slots.max(2) as usize;
+        let finding = is_many.then(|| tr!("{count} requests in {name} were waiting for {callee}."));
+        let title = tr!("Requests in {name} waiting for {callee}");
+        Gauge { title, unit: "", value: count as f64, dips: false, finding }
+    })
 }
