@@ -375,7 +375,8 @@ fn word_options(keywords: &[&str]) -> Vec<(String, String)> {
 fn to_input_text(tree: &Tree) -> String {
     match tree {
         Tree::Nothing => String::new(),
-        Tree::Text(text) | Tree::Number(text) => text.clone(),
+        Tree::Text(text) => text.clone(),
+        Tree::Number(number) => number.strip_suffix(".0").unwrap_or(number).to_owned(),
         Tree::List(items) => items.iter().map(to_input_text).collect::<Vec<_>>().join(", "),
         other => other.json(),
     }

@@ -102,7 +102,16 @@ impl Timeline {
             (is_technical || description.chars().count() > MAX_CHARS)
                 && self.step_of_lesson().is_some_and(|step| !step.is_fix())
         });
-        button.map_or(description, |action| tr!("{}", action.label))
+        match (button, timed.act.for_display(&self.document)) {
+            (Some(action), _) => tr!("{}", action.label),
+            (None, SimAction::Link { between: (a, b), .. }) if description.chars().count() > MAX_CHARS => {
+                match a == b {
+                    true => tr!("change the links within {a}"),
+                    false => tr!("change the link from {a} to {b}"),
+                }
+            }
+            (None, _) => description,
+        }
     }
 
     /// Returns the initial values of the parameters that the step lets the reader change, where they are set.

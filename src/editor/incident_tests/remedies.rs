@@ -115,6 +115,7 @@ fn an_autoscaler_starts_no_replica_in_a_lost_region() {
     set(&mut editor, "api", json!({ "zones": ["us", "eu"], "cores": 1 }));
     set(&mut editor, "users", json!({ "config.rate": 300 }));
     add_autoscaler(&mut editor, "api");
+    set(&mut editor, "autoscaler", json!({ "config.target_utilization": 20 }));
     let mut run = start(&editor);
     act(&mut run, "kill", "api-1");
     advance(&mut run, 30);

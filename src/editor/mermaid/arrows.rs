@@ -6,8 +6,8 @@ use super::words::{has_word, is_listed, slug, words};
 const OPTIONAL_WORDS: &str = "optional effort noncritical 可选";
 const ASYNCHRONOUS_WORDS: &str =
     "async asynchronous asynchronously forget notify notifies emit event webhook 异步 非同期";
-const READ_WORDS: &str = "read select 读 読み";
-const WRITE_WORDS: &str = "write insert update upsert 写 書き";
+const READ_WORDS: &str = "read select 读 讀 読み";
+const WRITE_WORDS: &str = "write insert update upsert 写 寫 書き";
 const WRITE_METHODS: &str = "post put patch delete";
 /// The labels of arrows that monitor, deploy or configure.
 const CONTROL_WORDS: &str = "health healthcheck heartbeat scrape metric telemetry control deploy provision 监控 監視";
@@ -70,11 +70,11 @@ impl ArrowGuess {
         let rest = rest.join(" ");
         let mode = match () {
             () if has_word(&rest, OPTIONAL_WORDS) => Mode::Optional,
-            () if has_word(&rest, ASYNCHRONOUS_WORDS)
-                || edge.is_dotted && dots_matter && !has_word(&rest, "get read query") =>
-            {
-                Mode::Asynchronous
+            // The caller of a read waits for it, even if it reads "events".
+            () if (has_word(&rest, READ_WORDS) || has_word(&rest, "get query fetch")) && !has_word(&rest, "async") => {
+                Mode::Required
             }
+            () if has_word(&rest, ASYNCHRONOUS_WORDS) || edge.is_dotted && dots_matter => Mode::Asynchronous,
             () => Mode::Required,
         };
         let is_write = match (has_word(&rest, "get"), has_word(&rest, WRITE_METHODS)) {

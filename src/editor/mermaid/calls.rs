@@ -306,6 +306,9 @@ impl Design {
             // A worker that points to its only queue polls it.
             (Kind::Worker, Kind::Queue) => !is_directed || !is_fed(from),
             (Kind::Queue, Kind::Worker) | (Kind::Clients, _) => false,
+            // A worker takes only jobs, so its other lines are its own calls.
+            (Kind::Worker, Kind::Service | Kind::External) => false,
+            (Kind::Service | Kind::External, Kind::Worker) if !is_directed => true,
             (_, Kind::Clients) => !is_directed,
             (Kind::Database, Kind::Database) => false,
             // Data flows out of a store, so the call goes the other way.

@@ -11,7 +11,7 @@ const DIRECTORIES: &str = "dns route53 sentinel consul eureka discovery asg";
 /// Monitoring, deployment and coordination. A queue has its own dead letters.
 const PASSIVE_WORDS: &str = "prometheus grafana loki tempo jaeger zipkin kibana logstash fluentd fluent promtail alloy datadog \
                              sentry alertmanager cloudwatch otel opentelemetry telemetry monitoring monitor observability \
-                             metric tracing exporter zookeeper etcd patroni autoscaler hpa configmap argo argocd jenkins \
+                             metric trace tracing exporter zookeeper etcd patroni autoscaler hpa configmap argo argocd jenkins \
                              terraform velero flagd dlq zk elk efk splunk logging secret 监控 監視 仲裁";
 /// Pairs of words that do the same.
 const DIRECTORY_PHRASES: [&str; 3] = ["scaling group", "target group", "service registry"];

@@ -237,9 +237,12 @@ fn kind_by_arrows(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> Kind {
     let stores = callees.iter().filter(|kind| is_store(kind)).count();
     let has_queue = edges.iter().any(|edge| edge.to == node && kinds[edge.from] == Kind::Queue);
     let is_copy = has_word(flowchart.nodes[node].title(), COPY_WORDS);
+    let is_named_worker = has_word(flowchart.nodes[node].title(), "worker consumer");
     let mut others = 0..kinds.len();
     match kinds[node] {
         Kind::Service if is_copy && matches!(callers[..], [Kind::Database | Kind::Cache]) => callers[0],
+        // A "worker service" polls the queue that it points to.
+        Kind::Service if is_named_worker && callers.is_empty() && callees.contains(&Kind::Queue) => Kind::Worker,
         Kind::Cache if others.any(|worker| polls(worker, node)) => Kind::Queue,
         Kind::Worker if others.any(|cache| polls(node, cache)) => Kind::Worker,
         Kind::Service if !callers.is_empty() && callers.iter().all(|kind| *kind == Kind::Queue) => Kind::Worker,

@@ -178,11 +178,11 @@ fn corrected(diagram: &Diagram, text: &str, button: &str) -> Diagram {
 #[test]
 fn one_click_gives_the_other_reading() {
     for (statements, text, button, expected) in [
-        ("users --> a --> b --> a", "reply", "Keep it as drawn", "users>a b>a"),
-        ("users --> a --> b --> c --> a", "cycle", "Keep it as drawn", "users>a a>b c>a"),
-        ("users --> a --- b", "direction", "Turn it around", "users>a b>a"),
+        ("users --> a --> b --> a", "reply", "Keep it as drawn", "b>a users>a"),
+        ("users --> a --> b --> c --> a", "cycle", "Keep it as drawn", "c>a users>a a>b"),
+        ("users --> a --- b", "direction", "Turn it around", "b>a users>a"),
         ("users --> a --> b\ndb --> a", "turned", "Remove the arrow", "users>a a>b"),
-        ("users --> a -->|health checks| b", "a → b", "Keep it as drawn", "users>a a>b"),
+        ("users --> a -->|health checks| b", "a → b", "Keep it as drawn", "a>b users>a"),
         ("users --> a --> etcd", "etcd", "Keep it", "users>a a>etcd"),
         ("users --> a --> db\nreport --> db", "idle", "Add clients", "users>a a>db report>db clients>report"),
         ("users --> a --> db\nreport --> db", "idle", "Leave it out", "users>a a>db"),
@@ -211,6 +211,7 @@ fn people_devices_and_apps_send_requests() {
         ("users --> p((Producer)) --> q[[Jobs]] --> c((Alice))", "users>producer producer>jobs jobs>alice"),
         ("users --> api --> Redis\nworker --> Redis", "users>api api>redis redis>worker"),
         ("users --> api --> r[(Redis<br>queue)] --> mailer", "users>api api>redis redis>mailer"),
+        ("users --> api --> SQS\nw[Worker service] --> SQS", "users>api api>sqs sqs>worker-service"),
         ("用户 --> api --> db[用户库] --> copy[用户库_slave]", "clients>api api>db"),
     ] {
         let document = flowchart(statements).document;
@@ -293,6 +294,10 @@ fn queues_get_workers() {
     assert_eq!(calls_of("users --> api --> kafka --> billing"), "users>api api>kafka kafka>billing");
     assert_eq!(calls_of("users --> api --> kafka\nworker --> kafka"), "users>api api>kafka kafka>worker");
     assert_eq!(calls_of("users --> api --> kafka --> db"), "users>api api>kafka kafka>worker worker>db");
+    assert_eq!(
+        calls_of("users --> api --> kafka --> worker\napi <--> llm\nworker <--> llm"),
+        "users>api api>kafka kafka>worker api>llm worker>llm"
+    );
     assert_eq!(calls_of("users --> api --> kafka"), "users>api api>kafka kafka>worker");
 }
 

@@ -1,0 +1,55 @@
+// An engineer's way from a pasted flowchart to a report.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { test } from "node:test";
+import { click, componentIs, standAt } from "./gestures.mjs";
+import { screenshot, setUp } from "./harness.mjs";
+
+const stage = await setUp();
+const SHOP = `flowchart LR
+  shoppers[Shoppers] --> lb[Load balancer] --> api[Shop API]
+  api -->|GET /products| catalog[(Catalog DB)]
+  api -->|POST /checkout| pay[Payment provider]`;
+
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+
+async function openWith(t, flowchart) {
+  const page = await stage.open(t, "", { permissions: ["clipboard-read", "clipboard-write"], firstVisit: true, width: 1440, height: 900 });
+  await page.evaluate((text) => navigator.clipboard.writeText(text), flowchart);
+  await page.keyboard.press("ControlOrMeta+V");
+  await componentIs(page, "shop-api-1", "up");
+  return page;
+}
+
+test("one click corrects a guess, and Undo takes it back", async (t) => {
+  const page = await openWith(t, `${SHOP}\n  api -.-> audit[Audit]`);
+  const note = page.locator(".guesses li").filter({ hasText: "Shop API → Audit is asynchronous" });
+  await screenshot(page, "import-notes");
+  await note.getByRole("button", { name: "Make it optional" }).click();
+  await page.getByText("Shop API → Audit is optional").waitFor();
+  await button(page, "Undo edit").click();
+  await note.waitFor();
+});
+
+test("slow payments hold up browsing, a bulkhead fixes it, and the report says why, in 9 actions", async (t) => {
+  const page = await openWith(t, SHOP);
+  const editor = page.locator("#editor");
+  // Seeking stands in for waiting.
+  await standAt(page, 5);
+  await click(page, "payment-provider-1");
+  await button(editor, "Slow for 20 s").click();
+  await standAt(page, 15);
+  await click(page, "shop-api-1");
+  await button(editor, "→ payment-provider").click();
+  assert.equal(await editor.getByRole("textbox", { name: "Retries", exact: true }).inputValue(), "0");
+  await editor.getByLabel("Bulkhead (calls at once)").fill("6");
+  await page.locator("#compare").click();
+  await page.locator("#report").click();
+  const [file] = await Promise.all([page.waitForEvent("download", { timeout: 120_000 }), page.locator("#report-html").click()]);
+
+  const report = await readFile(await file.path(), "utf8");
+  for (const part of [/Utilization of shop-api/, /waiting for payment-provider/, /Follow a failing request/]) assert.match(report, part);
+  await page.locator(".comparison tr", { hasText: "Latency p99 of products" }).waitFor();
+  await screenshot(page, "shop");
+});
