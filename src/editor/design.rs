@@ -291,6 +291,7 @@ impl Editor {
                 ("types", "Request types", has_choice || has_own_settings && has_types),
                 ("share", "Share of the requests", has_choice),
                 ("window", "Bulkhead (calls at once)", has_own_settings && has_types),
+                ("hold", "Further calls that wait, each with a thread", has_own_settings && has_types),
             ] {
                 let is_shown =
                     is_shown || has_routes && path::get(self.tree(), &format!("{path}.call.{name}")).is_some();

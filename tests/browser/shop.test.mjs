@@ -32,7 +32,7 @@ test("one click corrects a guess, and Undo takes it back", async (t) => {
   await note.waitFor();
 });
 
-test("slow payments hold up browsing, a bulkhead fixes it, and the report says why, in 9 actions", async (t) => {
+test("slow payments hold up browsing, a bulkhead fixes it, and the report says why, in 10 actions", async (t) => {
   const page = await openWith(t, SHOP);
   const editor = page.locator("#editor");
   // Seeking stands in for waiting.
@@ -44,12 +44,14 @@ test("slow payments hold up browsing, a bulkhead fixes it, and the report says w
   await button(editor, "→ payment-provider").click();
   assert.equal(await editor.getByRole("textbox", { name: "Retries", exact: true }).inputValue(), "0");
   await editor.getByLabel("Bulkhead (calls at once)").fill("6");
+  await editor.getByLabel("Further calls that wait").fill("0");
   await page.locator("#compare").click();
   await page.locator("#report").click();
   const [file] = await Promise.all([page.waitForEvent("download", { timeout: 120_000 }), page.locator("#report-html").click()]);
 
   const report = await readFile(await file.path(), "utf8");
   for (const part of [/Utilization of shop-api/, /waiting for payment-provider/, /Follow a failing request/]) assert.match(report, part);
-  await page.locator(".comparison tr", { hasText: "Latency p99 of products" }).waitFor();
+  const [, before, after] = /Latency p99 of products\D+([\d.]+)\D+([\d.]+)/.exec(report.replaceAll(/<[^>]*>/g, " ").split("From 0 to")[1]);
+  assert.ok(Number(after) < 0.6 * Number(before), `${before} → ${after} ms`);
   await screenshot(page, "shop");
 });
