@@ -87,8 +87,8 @@ async function showPoster() {
   await Promise.all([question, loadingScreen.querySelector("img")?.decode()]);
 }
 
-loadingScreen.style.colorScheme = theme;
-document.documentElement.dataset.theme = theme;
+// The app replaces this style with its own colors.
+document.documentElement.style.colorScheme = theme;
 
 loadingScreen.classList.toggle("embedded", isEmbed);
 const headStart = new Promise((resolve) => setTimeout(resolve, HEAD_START_MS));
