@@ -82,6 +82,18 @@ test("Next moves the focus to the new step, and from the last one to the next le
   assert((await page.locator("h1").boundingBox()).width > 100, "a phone shows the lesson's name");
 });
 
+test("the keyboard goes from an answer to the action, and from there to Next", async (t) => {
+  const page = await stage.open(t, "", { firstVisit: true });
+  await page.locator(".callout > .act").waitFor();
+  await page.locator(".answer").first().press("Enter");
+  await page.locator(".act:focus").press("Enter");
+  await page.locator(".outcome:focus").waitFor({ state: "attached" });
+  await page.keyboard.press("Tab");
+  await page.locator("#skip-ahead:focus").press("Enter");
+  await page.locator(".answer.right").waitFor();
+  await page.locator(".outcome:focus").waitFor();
+});
+
 test("a failed attempt names the goal that it missed", async (t) => {
   const page = await stage.open(t, "#1~lease.step~6.end", { firstVisit: true });
   await page.locator("button.act").click();

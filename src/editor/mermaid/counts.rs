@@ -29,7 +29,7 @@ impl Count {
 
 /// Reads "x3", "3x", "3 replicas", "replicas: 3" or "× N". A range gives its lower end.
 pub fn replicas(label: &str) -> Option<Count> {
-    let mut text = fold_accents(&label.to_lowercase()).replace('×', " x").replace(" x ", " x").replace(" x ", " x");
+    let mut text = fold_accents(&label.to_lowercase()).replace('×', " x");
     for counter in COUNTERS {
         text = text.replace(counter, " replicas ");
     }

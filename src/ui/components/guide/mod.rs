@@ -67,7 +67,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                     <p id="question" class="question"><Prose parts={parse_markup(&step.question)} /></p>
                 }
                 if !step.answers.is_empty() { <Answers answers={step.answers.clone()} model={model.clone()} /> }
-                <div ref={outcome} class="outcome" aria-live="polite">
+                <div ref={outcome} class="outcome" tabindex="-1" aria-live="polite">
                     if let Some(result) = &model.result { <Outcome result={result.clone()} is_challenge={step.challenge.is_some()} /> }
                     if let Some((result, answer)) = wrong_guess { <WrongGuess answer={answer.clone()} result={result.clone()} /> }
                 </div>
@@ -103,13 +103,22 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
     }
 }
 
-/// Moves the focus from Next to the heading of the new step, and scrolls a result into view.
+/// Moves the focus from Next to the heading of the new step, and from a button that has gone to the outcome. Scrolls a
+/// result into view.
 #[hook]
 fn use_reading_position(heading: &NodeRef, outcome: &NodeRef) {
     let step = use_selector(|player| (player.timeline().document().name.clone(), player.lesson_step()));
     use_effect_with((step, heading.clone()), |(_, heading)| {
         if dom::focused_element().is_some_and(|element| dom::matches(&element, ".steps .next")) {
             dom::focus_ref(heading);
+        }
+    });
+    let phase = use_selector(|player| player.step_phase());
+    use_effect_with((phase, outcome.clone()), |(phase, outcome)| {
+        // An embed must not take the focus from its page.
+        let is_lost = dom::focused_element().is_none() && gloo::utils::document().has_focus().unwrap_or(false);
+        if *phase != StepPhase::Asking && is_lost {
+            dom::focus_ref(outcome);
         }
     });
     let has_result = use_selector(|player| player.step_phase() == StepPhase::Finished);

@@ -1,9 +1,11 @@
 //! The answers to a step's question.
 
+use wasm_bindgen::JsCast;
 use yew::prelude::*;
 
 use crate::player::{Action, GuideAction, GuideModel, ResultModel, StepPhase, parse_markup};
 use crate::scenario::Answer;
+use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Button, Prose};
 use crate::ui::hooks::{use_language, use_session_handle};
 
@@ -22,7 +24,7 @@ pub fn Answers(AnswersProps { answers, model }: &AnswersProps) -> Html {
     let answer = |(index, answer): (usize, &Answer)| {
         let (is_guess, text) = (model.guess == Some(index), html! { <Prose parts={parse_markup(&answer.text)} /> });
         let Some(result) = &model.result else {
-            let onclick = session.callback(Action::Guide(GuideAction::Answer(index)));
+            let onclick = session.callback(Action::Guide(GuideAction::Answer(index))).reform(focus_action_on_canvas);
             let disabled = (model.phase != StepPhase::Asking && !is_guess).then_some(true);
             return html! { <Button class="answer" pressed={is_guess} {disabled} {onclick}>{ text }</Button> };
         };
@@ -37,6 +39,15 @@ pub fn Answers(AnswersProps { answers, model }: &AnswersProps) -> Html {
     };
 
     html! { <div class="answers" role="group" aria-labelledby="question">{ for answers.iter().enumerate().map(answer) }</div> }
+}
+
+/// After an answer by keyboard, moves the focus to the step's button if that is on the canvas, many Tabs away.
+fn focus_action_on_canvas(click: MouseEvent) -> MouseEvent {
+    let button = gloo::utils::document().query_selector(".callout > .act").ok().flatten();
+    if let Some(button) = button.filter(|_| click.detail() == 0) {
+        dom::focus(button.unchecked_ref());
+    }
+    click
 }
 
 #[derive(Properties, PartialEq)]
