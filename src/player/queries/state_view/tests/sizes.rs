@@ -28,7 +28,14 @@ fn key_texts(panel: &Panel) -> Vec<(&str, &str)> {
         Widget::Lanes(lanes) => lanes.lanes.iter().map(|lane| &*lane.label.text).collect(),
         Widget::Screens(screens) => screens.iter().map(|screen| &*screen.label.text).collect(),
         Widget::Ring(ring) => ring.center.iter().map(String::as_str).collect(),
-        Widget::Plot(plot) if plot.series.len() > 1 => plot.series.iter().map(|series| &*series.name).collect(),
+        Widget::Plot(plot) if plot.series.len() > 1 => {
+            let in_legend = |name| match name {
+                "p50" => "median (p50)",
+                "p99" => "slowest 1% (p99)",
+                _ => name,
+            };
+            plot.series.iter().map(|series| in_legend(&*series.name)).collect()
+        }
         Widget::Plot(_) | Widget::Histogram(_) => Vec::new(),
         Widget::Diagram(diagram) => {
             let chips = diagram.markers.iter().map(|marker| &marker.chip).filter(|chip| !chip.text.is_empty());
