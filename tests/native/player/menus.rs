@@ -99,7 +99,7 @@ fn recovery_is_offered_when_only_some_selected_nodes_need_it() {
     click_entry(&mut player, Target::Node(a), "", "Heal all links");
     click_entry(&mut player, Target::Link(a, b), "", "Cut");
     player.dispatch(Action::Choose(SelectionAction::All));
-    for label in ["Heal all links (2)", "Pause (8)", "Resume (8)"] {
+    for label in ["Heal all links (2)", "Pause nodes (8)", "Resume (8)"] {
         click_entry(&mut player, Target::Node(a), "", label);
     }
     player.dispatch(Action::Undo);
