@@ -7,10 +7,10 @@ import { join } from "node:path";
 export const ENGINES = ["faultline", "faultline-embed"];
 
 /**
- * Most static hosts offer only gzip, which makes the wasm a third larger. A dictionary of 2 MiB costs 0.4% against the largest
- * and limits the decompressor's memory. Wasm has no alignment, hence `pb=0`; `lc=4` saves 0.2%.
+ * Most static hosts offer only gzip, which makes the wasm a third larger. A dictionary of 4 MiB saves 0.7% against one of 2 MiB,
+ * and a larger one adds to the decompressor's memory. Wasm has no alignment, hence `pb=0`; `lc=4` saves 0.2%.
  */
-const XZ_OPTIONS = ["--lzma2=preset=9e,dict=2MiB,pb=0,lc=4", "--check=crc32", "--threads=1", "--force"];
+const XZ_OPTIONS = ["--lzma2=preset=9e,dict=4MiB,pb=0,lc=4", "--check=crc32", "--threads=1", "--force"];
 
 /**
  * Replaces a file with its compressed form, and returns the new name.
