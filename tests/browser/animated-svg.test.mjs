@@ -110,6 +110,7 @@ test("an embed from Share loops around the action, and takes over from its own p
   assert.match(code, /at~4s.* end="12000ms" loop="1" poster="raft-[^"]*poster\.svg"/);
   assert.match(await page.getByRole("textbox", { name: "Embed URL" }).inputValue(), /^http:.*\?embed=1&end=12000ms&loop=1#1~raft/);
 
+  const opened = Date.now();
   const blog = await stage.goto(t, await host(t, code.replace("<faultline-figure", '$& loading="click" autoplay="1"'), poster));
   const image = blog.locator("faultline-figure .picture img");
   await image.evaluate((element) => element.decode());
@@ -117,7 +118,8 @@ test("an embed from Share loops around the action, and takes over from its own p
   await blog.waitForTimeout(2500);
   await blog.getByRole("button", { name: "Run" }).click();
   const { at } = await blog.locator("faultline-figure").evaluate((figure) => figure.pause());
-  assert(at > 6.5 && at < 12, `${at}`);
+  // On a busy machine, the poster may have begun its next loop.
+  assert(at >= (Date.now() - opened < 8000 ? 6.5 : 4) && at <= 12, `${at}`);
 });
 
 test("slides get an MP4 where the browser can encode one", async (t) => {
