@@ -88,6 +88,7 @@ test("the keyboard goes from an answer to the action, and from there to Next", a
   await page.locator(".answer").first().press("Enter");
   await page.locator(".act:focus").press("Enter");
   await page.locator(".outcome:focus").waitFor({ state: "attached" });
+  await page.locator("#skip-ahead").waitFor();
   await page.keyboard.press("Tab");
   await page.locator("#skip-ahead:focus").press("Enter");
   await page.locator(".answer.right").waitFor();
