@@ -58,7 +58,7 @@ test("paste, break, fix and a before-and-after report take at most 12 actions", 
   const report = readFileSync(await (await saved).path(), "utf8");
   for (const part of [/slow stripe ×10/i, /200 ?ms/, /Time to recover/, /<svg/]) assert.match(report, part);
   await screenshot(page, "postmortem");
-  const opened = await stage.open(t, /#1z~[^"<]+/.exec(report)[0], { firstVisit: true });
+  const opened = await stage.open(t, /(#1z~[^"<]+)"[^>]*>Open the comparison/.exec(report)[1], { firstVisit: true });
   await bar(opened, "slow stripe ×10, 5–25 s").waitFor();
   await opened.locator(".comparison tr.better", { hasText: "Goodput" }).waitFor();
   await opened.getByRole("button", { name: "Edit this design" }).click();
