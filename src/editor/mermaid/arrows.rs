@@ -27,7 +27,7 @@ pub enum Mode {
     Asynchronous,
 }
 
-/// What becomes of an arrow.
+/// The direction of an arrow's call, or its removal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Direction {
     /// The kinds and places of its ends decide.

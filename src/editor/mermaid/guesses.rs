@@ -55,7 +55,7 @@ pub struct Guesses {
     pub nodes: Vec<NodeGuess>,
     pub arrows: Vec<ArrowGuess>,
     pub subgraphs: Vec<SubgraphGuess>,
-    /// Whether requests get types.
+    /// If false, the import creates no request types.
     pub has_types: bool,
 }
 
