@@ -13,6 +13,7 @@
  * @property {[number, number]} size of the image
  * @property {number} [startedAt] when it began to play, in milliseconds since 1970; absent while it is off screen
  * @property {[number, number]} [click] in the image's pixels
+ * @property {[number, number, number]} [frame] as `Poster.frame` returns it, if the simulator starts in the same page
  */
 
 /** Below this width in pixels, a poster is in portrait. */
@@ -31,11 +32,12 @@ const uses = new Map();
  * Returns the site's images of a scenario, best first.
  * @param {string} site the URL of its folder
  * @param {string} name
- * @param {{ isSameRun: boolean, isLesson: boolean, width: number, theme: string }} options
+ * @param {{ isSameRun: boolean, isLesson: boolean, step?: number, width: number, theme: string }} options
  * @returns {PosterSource[]}
  */
-export function builtInPosters(site, name, { isSameRun, isLesson, width, theme }) {
-  const variant = `${isLesson ? "lesson" : "run"}${width > 0 && width < NARROW_WIDTH ? "-narrow" : ""}`;
+export function builtInPosters(site, name, { isSameRun, isLesson, step = 1, width, theme }) {
+  const lesson = step > 1 ? `step-${step}` : "lesson";
+  const variant = `${isLesson ? lesson : "run"}${width > 0 && width < NARROW_WIDTH ? "-narrow" : ""}`;
   return [
     { url: `${site}motion/${name}/${variant}.svg`, kind: isSameRun ? "built-in" : "example" },
     { url: `${site}posters/${name}-${theme}.svg`, kind: "example" },
@@ -104,6 +106,17 @@ export class Poster {
     return { isBuiltIn: this.#sources[0].kind === "built-in", size: [naturalWidth, naturalHeight], startedAt, click: this.#click };
   }
 
+  /**
+   * Returns the picture's left and top in the page, and its magnification. It is centered in its box (`object-fit: contain`).
+   * @returns {[number, number, number]}
+   */
+  frame() {
+    const box = this.#image.getBoundingClientRect();
+    const { naturalWidth, naturalHeight } = this.#image;
+    const scale = Math.min(box.width / naturalWidth, box.height / naturalHeight);
+    return [box.left + (box.width - naturalWidth * scale) / 2, box.top + (box.height - naturalHeight * scale) / 2, scale];
+  }
+
   /** Frees the site's animation, which takes more memory than the running simulator. Its still image remains, for print. */
   release() {
     if (this.#sources[0]?.url.includes("/motion/")) this.#display(this.#sources.slice(1));
@@ -147,14 +160,8 @@ export class Poster {
   /** @param {MouseEvent} event */
   #recordClick({ clientX, clientY }) {
     if (!this.#showsRun()) return this.#say(this.#sources[0]?.kind === "example" ? `${EXAMPLE_NOTE}. That one is loading` : "The simulator is loading");
-    const box = this.#image.getBoundingClientRect();
-    const { naturalWidth, naturalHeight } = this.#image;
-    // The image is centered in its box (`object-fit: contain`).
-    const scale = Math.min(box.width / naturalWidth, box.height / naturalHeight);
-    this.#click = [
-      (clientX - box.left - box.width / 2) / scale + naturalWidth / 2,
-      (clientY - box.top - box.height / 2) / scale + naturalHeight / 2,
-    ];
+    const [left, top, scale] = this.frame();
+    this.#click = [(clientX - left) / scale, (clientY - top) / scale];
     const origin = this.container.getBoundingClientRect();
     this.#ring.style.left = `${clientX - origin.left}px`;
     this.#ring.style.top = `${clientY - origin.top}px`;

@@ -68,16 +68,18 @@ async function showPoster() {
   // A page that was reloaded or reached by Back resumes where the user left it.
   const navigation = /** @type {PerformanceNavigationTiming | undefined} */ (performance.getEntriesByType("navigation")[0]);
   const mayResume = parent === window && navigation?.type !== "navigate";
-  const isSameRun = isStart && !mayResume && !(isEmbed && (query.get("t") || query.get("speed")));
   const isLesson = opensLesson(link);
+  const isSameRun = (isStart || isLesson) && !mayResume && !(isEmbed && (query.get("t") || query.get("speed")));
   loadingScreen.classList.toggle("has-lesson", isLesson);
   const question = isLesson && !mayResume ? showQuestion(name, step) : undefined;
-  // Only the first step has a poster.
-  if (isLesson && step > 1) return question;
   const poster = new Poster(/** @type {HTMLElement} */ (document.getElementById("boot-poster")));
-  const isStill = isEmbed && query.get("autoplay") === "0";
-  poster.show(builtInPosters("", name, { isSameRun, isLesson, width: innerWidth, theme }), { isStill });
-  currentState = () => poster.state();
+  // Only the first step's poster is animated.
+  const isStill = (isEmbed && query.get("autoplay") === "0") || (isLesson && step > 1);
+  poster.show(builtInPosters("", name, { isSameRun, isLesson, step, width: innerWidth, theme }), { isStill });
+  currentState = () => {
+    const state = poster.state();
+    return state && { ...state, frame: poster.frame() };
+  };
   // The app replaces the loading screen.
   const app = new MutationObserver(() => {
     app.disconnect();
@@ -102,7 +104,7 @@ window.faultlinePoster = () => {
   const state = currentState();
   if (!state) return undefined;
   const seconds = state.startedAt ? (Date.now() - state.startedAt) / 1000 : 0;
-  return JSON.stringify({ is_built_in: state.isBuiltIn, size: state.size, seconds, click: state.click });
+  return JSON.stringify({ is_built_in: state.isBuiltIn, size: state.size, seconds, click: state.click, frame: state.frame });
 };
 
 addEventListener("DOMContentLoaded", () => {

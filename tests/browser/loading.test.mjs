@@ -86,6 +86,7 @@ test("every form of link shows its scenario's poster, and another run's is label
     ["#1~paxos.seed~4f2a.at~9s.end", "paxos/run", EXAMPLE],
     ["#1~raft.kill~server-1~1s.end", "raft/run", EXAMPLE],
     ["#1~raft.step~1.end", "raft/lesson"],
+    ["#1~raft.step~3.end", "raft/step-3"],
     [packed("swim", { seed: 7, cursor: { at: "2s" } }), "swim/run", EXAMPLE],
     ["#%221%7Equorum.at%7E1s.end%22", "quorum/run", EXAMPLE],
     ["?embed=1&t=5#1.pbft", "pbft/run", EXAMPLE],
@@ -194,6 +195,21 @@ test("the first screen takes over from its poster, and a click on the server off
   // The step starts at 6 s, and the poster has played for 1.5 s, slowed for its first message.
   assert((await clock(page)) > 6.15);
 });
+
+for (const [width, height] of [[1440, 900], [1280, 720]]) {
+  test(`the server stays where the poster showed it, at ${width} px`, async (t) => {
+    const app = await halfwayHost(t, APP);
+    const page = await open(t, app.url, { firstVisit: true, width, height });
+    await page.locator("#boot .answer").first().waitFor();
+    const [x, y] = await positionIn(page.locator("#boot img"), "sender-1");
+    await progress(page.getByRole("progressbar"), 0.499);
+    app.finish();
+    const node = await page.locator("button[data-x]", { hasText: "sender-1" }).evaluate((button) => ({ ...button.dataset }));
+    const canvas = await page.locator(".stage canvas").boundingBox();
+    const distance = Math.hypot(canvas.x + Number(node.x) - x, canvas.y + Number(node.y) - y);
+    assert(distance < 3, `${distance} px`);
+  });
+}
 
 test("a link's run does not continue from the example", async (t) => {
   const app = await halfwayHost(t, EMBED);

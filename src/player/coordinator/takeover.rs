@@ -2,8 +2,8 @@
 
 use crate::player::action::StateMode;
 use crate::player::export::animation::{AnimationSpec, held_seconds};
-use crate::scene::{DisplayList, Target};
-use crate::sim::Time;
+use crate::scene::{DisplayList, Hit, HitArea, Point, Target};
+use crate::sim::{NodeId, Time};
 use crate::story::Pace;
 use crate::views::ViewKind;
 
@@ -20,6 +20,8 @@ pub struct PosterState {
     pub seconds: f64,
     /// Where the reader last clicked, in the image's pixels.
     pub click: Option<(f32, f32)>,
+    /// The image's left and top in the page, and its magnification, if it is in the simulator's own page.
+    pub frame: Option<(f32, f32, f32)>,
 }
 
 impl Player {
@@ -53,24 +55,47 @@ impl Player {
         }
         // The poster of a comparison has another layout, so a click in it only starts the embed. So it does
         // with code, whose replay can take too long to wait for.
-        let (x, y) = poster.click.filter(|_| self.baseline.is_none() && !self.has_code())?;
+        if self.baseline.is_some() || self.has_code() || poster.click.is_none() && poster.frame.is_none() {
+            return None;
+        }
         // The nodes of a link exist only once it has been replayed.
         while self.advance_seek() {}
         let mut list = DisplayList::default();
         self.image_composer(spec.view, spec.size).draw(&self.timeline, &self.playback, false, &mut list);
+        if let Some((left, top, scale)) = poster.frame {
+            let in_page = |(id, at): (NodeId, Point)| (id, Point::new(left, top).offset(at.x, at.y, scale));
+            self.viewport.remember_poster(node_centers(&list).into_iter().map(in_page).collect());
+        }
+        let (x, y) = poster.click?;
         list.hit_node_or_link(x, y, true).filter(|target| matches!(target, Target::Node(_)))
     }
+
+    /// Reports where the canvas starts in the page, and its magnification, once it has its size.
+    pub(crate) fn locate_canvas(&mut self, origin: Point, scale: f32) {
+        self.viewport.locate_canvas(origin, scale);
+    }
+}
+
+fn node_centers(list: &DisplayList) -> Vec<(NodeId, Point)> {
+    // A card has a grid of discs, from one corner to the opposite one.
+    let center = |hits: &[Hit]| match (hits[0].target, &hits[0].area, &hits[hits.len() - 1].area) {
+        (Target::Node(id), HitArea::Disc { at: first, .. }, HitArea::Disc { at: last, .. }) => {
+            Some((id, first.mix(*last, 0.5)))
+        }
+        _ => None,
+    };
+    list.hits.chunk_by(|a, b| a.target == b.target).filter_map(center).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scene::{HitArea, Point};
+    use crate::player::Action;
 
     const SIZE: (f32, f32) = (680.0, 425.0);
 
     fn after(seconds: f64) -> PosterState {
-        PosterState { is_built_in: true, size: SIZE, seconds, click: None }
+        PosterState { is_built_in: true, size: SIZE, seconds, click: None, frame: None }
     }
 
     fn open(link: &str) -> Player {
@@ -109,6 +134,26 @@ mod tests {
         let mut player = open("1~raft.at~10s.end");
         player.continue_from_poster(&after(3.0), None);
         assert_eq!(player.destination(), Time(10_000_000));
+    }
+
+    #[test]
+    fn the_nodes_stay_where_the_poster_showed_them_until_the_canvas_is_resized() {
+        let mut player = open("1.chat");
+        player.offer_lesson(false);
+        let mut image = DisplayList::default();
+        player.image_composer(None, SIZE).draw(&player.timeline, &player.playback, false, &mut image);
+        player.continue_from_poster(&PosterState { frame: Some((330.0, 60.0, 1.1)), ..after(0.0) }, None);
+        player.dispatch(Action::Resize(800.0, 470.0));
+        player.locate_canvas(Point::new(300.0, 50.0), 1.0);
+        let distance = |player: &Player| {
+            let distances = node_centers(&image).into_iter().filter_map(|(id, at)| {
+                Some(player.viewport.screen_position(id)?.distance(Point::new(30.0, 10.0).offset(at.x, at.y, 1.1)))
+            });
+            distances.reduce(f32::max).expect("nodes")
+        };
+        assert!(distance(&player) < 1.0, "{}", distance(&player));
+        player.dispatch(Action::Resize(1000.0, 600.0));
+        assert!(distance(&player) > 20.0);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! The main canvas: node positions, the camera and highlights.
 
+mod poster;
 mod story;
 
 use std::rc::Rc;
@@ -48,6 +49,7 @@ pub struct Viewport {
     /// The groups that are stacked otherwise.
     stacking: Stacking,
     staging: story::Staging,
+    poster: Option<poster::PosterPlaces>,
 }
 
 /// When the bottleneck was last computed.
@@ -74,6 +76,7 @@ impl Viewport {
             focus: Focus::default(),
             stacking: Stacking::of(document),
             staging: story::Staging::default(),
+            poster: None,
         }
     }
 
@@ -86,6 +89,7 @@ impl Viewport {
         let refit = self.link_framing.is_none() && (is_fitted || (self.view.width - width).abs() > 2.0);
         let mut copy = Viewport { view, auto_fit: self.auto_fit || refit, bottleneck_age: None, ..self.clone() };
         copy.staging.covered = 0.0;
+        copy.poster = None;
         copy
     }
 
@@ -181,6 +185,7 @@ impl Viewport {
     /// Discards the layout and what the user has moved, and fits the next layout into the canvas.
     pub fn start_over(&mut self, document: &Document) {
         self.plan.at.clear();
+        self.poster = None;
         self.focus = Focus::default();
         self.reset_layout(document);
         (self.auto_fit, self.link_framing) = (true, None);
@@ -199,6 +204,7 @@ impl Viewport {
         self.arrange_with_cards(world);
         if self.auto_fit {
             self.view.fit(&self.layout);
+            self.align_with_poster();
         } else if let Some(CameraFraming { near, zoom, off: offset }) = &self.link_framing {
             match world.find(near).and_then(|id| self.layout.position(id)) {
                 Some(at) => {
@@ -239,6 +245,7 @@ impl Viewport {
     }
 
     pub fn fit(&mut self) {
+        self.poster = None;
         self.auto_fit = true;
         self.view.fit(&self.layout);
     }

@@ -9,7 +9,7 @@ use web_sys::HtmlCanvasElement;
 use yew::prelude::*;
 
 use crate::player::{Action, SIDE_NAME_HEIGHT};
-use crate::scene::Insets;
+use crate::scene::{Insets, Point};
 use crate::ui::browser::dom;
 use crate::ui::browser::observers::{SizeObserver, ViewportObserver};
 use crate::ui::canvas::Renderer;
@@ -110,6 +110,9 @@ fn measure(canvas: &HtmlCanvasElement, session: &Session, renderer: &Renderer, e
     session.dispatch_to_canvas(Action::Inset(Insets { top, bottom, ..Insets::default() }));
     if width > 0 && height > 0 {
         renderer.resize_stage(width as f32, height as f32, dom::pixel_ratio() * dom::css_scale(canvas));
+        let page = canvas.get_bounding_client_rect();
+        let origin = Point::new(page.left() as f32, page.top() as f32);
+        session.with_player_mut(|player| player.locate_canvas(origin, dom::css_scale(canvas) as f32));
     }
 }
 
