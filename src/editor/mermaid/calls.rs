@@ -1,7 +1,9 @@
 //! Turns a flowchart's edges into calls. People draw replies, data flow and plain lines, whereas a call runs from a
 //! caller to a callee and never in a cycle. Every edge that is not taken as drawn gets a note.
 
-use crate::common::calls::{service_name, why_cannot_call};
+mod replicas;
+
+use crate::common::calls::why_cannot_call;
 use crate::editor::Preset;
 use crate::model::find_kind;
 use crate::sim::CompactSort;
@@ -11,12 +13,10 @@ use super::corrections::Correction;
 use super::counts::Count;
 use super::flowchart::{Flowchart, Heads};
 use super::guesses::Guesses;
-use super::kinds::{Kind, are_different_products};
+use super::kinds::Kind;
 use super::notes::{Note, NoteKind};
-use super::words::{COPY_WORDS, has_word, is_listed, unique_name};
+use super::words::{has_word, unique_name};
 
-/// The words that name a database's role, which no longer fit once its replicas have joined its group.
-const PRIMARY_WORDS: &str = "primary master main leader writer";
 /// The labels of arrows that answer a request.
 const REPLY_WORDS: &str = "response reply return result ack";
 /// The workers of a group whose label gives no number. Each takes one job at a time.
@@ -212,62 +212,6 @@ impl Design {
             corrections.push(Correction::Direction(edge, Direction::Removed));
             self.note(call.line, note, &corrections);
         }
-    }
-
-    /// Returns a primary, a store that is its replica, and the line that shows it: that of an arrow between the two, or
-    /// of a database whose name and callers are those of an earlier one.
-    fn find_replica(&self, guesses: &Guesses, edges: &[Edge]) -> Option<(usize, usize, usize)> {
-        let are_both = |pair: [usize; 2], kind| {
-            pair[0] != pair[1]
-                && pair.iter().all(|end| self.groups[*end].kind == kind)
-                && !guesses.nodes[pair[1]].is_separate
-        };
-        let is_replication = |edge: &&Edge| {
-            let (pair, titles) = ([edge.from, edge.to], [edge.from, edge.to].map(|end| &self.groups[end].title));
-            let is_copy = has_word(titles[1], COPY_WORDS);
-            let is_likely = edge.heads != Heads::None && !are_different_products(titles[0], titles[1]);
-            are_both(pair, Kind::Cache) && is_copy || are_both(pair, Kind::Database) && (is_copy || is_likely)
-        };
-        let callers = |store: usize| edges.iter().filter(move |edge| edge.to == store).map(|edge| edge.from);
-        let is_sibling = |pair: &[usize; 2]| {
-            let [first, second] = pair.map(|store| &self.groups[store]);
-            are_both(*pair, Kind::Database)
-                && first.title.is_ascii()
-                && !has_word(&first.title, "shard partition")
-                && service_name(&first.name) == service_name(&second.name)
-                && callers(pair[0]).next().is_some()
-                && callers(pair[1]).next().is_some()
-                && callers(pair[0]).all(|caller| callers(pair[1]).any(|other| other == caller))
-        };
-        let mut pairs = (0..self.groups.len()).flat_map(|second| (0..second).map(move |first| [first, second]));
-        let by_arrow = edges.iter().find(is_replication).map(|edge| (edge.from, edge.to, edge.line));
-        by_arrow.or_else(|| pairs.find(is_sibling).map(|[first, second]| (first, second, self.groups[second].line)))
-    }
-
-    /// Moves each replica of a store into that one's group. Returns the replicas.
-    fn merge_replicas(&mut self, guesses: &Guesses, edges: &mut Vec<Edge>) -> Vec<usize> {
-        let mut replicas = Vec::new();
-        while let Some((primary, replica, line)) = self.find_replica(guesses, edges) {
-            let note = NoteKind::Replica(self.title(replica), self.title(primary));
-            self.note(line, note, &[Correction::Separate(replica)]);
-            let regions_of = |group: &Group| group.regions.iter().cycle().take(group.count as usize).copied().collect();
-            let regions: [Vec<usize>; 2] = [primary, replica].map(|end| regions_of(&self.groups[end]));
-            let count = (self.groups[primary].count + self.groups[replica].count).min(Kind::Database.max_replicas());
-            self.groups[primary].count = count;
-            self.groups[primary].regions = regions.concat().into_iter().take(count as usize).collect();
-            edges.retain(|edge| ![(primary, replica), (replica, primary)].contains(&(edge.from, edge.to)));
-            for end in edges.iter_mut().flat_map(|edge| [&mut edge.from, &mut edge.to]).filter(|end| **end == replica) {
-                *end = primary;
-            }
-            let name = self.groups[primary].name.split('-').filter(|word| !is_listed(PRIMARY_WORDS, word));
-            let name = name.collect::<Vec<_>>().join("-");
-            if name.starts_with(|c: char| c.is_ascii_alphabetic()) && !self.names.contains(&name) {
-                self.names.push(name.clone());
-                self.groups[primary].name = name;
-            }
-            replicas.push(replica);
-        }
-        replicas
     }
 
     /// Returns each group's distance from the clients, or without any from the first node that no arrow points to.

@@ -82,11 +82,14 @@ impl Flowchart {
 
     /// Returns the nodes that point to a node, except with the reply to an earlier arrow.
     pub fn callers(&self, node: usize) -> Vec<usize> {
-        let is_call = |(index, edge): &(usize, &Edge)| {
-            let is_answered = |earlier: &Edge| (earlier.from, earlier.to) == (node, edge.from);
-            edge.to == node && edge.heads != Heads::None && !self.edges[..*index].iter().any(is_answered)
-        };
-        self.edges.iter().enumerate().filter(is_call).map(|(_, edge)| edge.from).collect()
+        let (mut callers, mut called) = (Vec::new(), vec![false; self.nodes.len()]);
+        for edge in &self.edges {
+            if edge.to == node && edge.heads != Heads::None && !called[edge.from] {
+                callers.push(edge.from);
+            }
+            called[edge.to] |= edge.from == node;
+        }
+        callers
     }
 
     /// Replaces the nodes that stand for subgraphs. Arrows enter a subgraph at its first nodes, and leave from its last.

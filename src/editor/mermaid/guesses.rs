@@ -1,6 +1,6 @@
 //! Infers what a flowchart leaves unsaid: each node's kind, name and replicas, and which subgraphs are regions.
 
-use super::arrows::{ArrowGuess, Mode};
+use super::arrows::{ArrowGuess, Direction, Mode};
 use super::counts::{Count, replicas};
 use super::flowchart::{Edge, Flowchart};
 use super::kinds::{FRONTEND_WORDS, Kind, declared_kind, guess_kinds};
@@ -97,8 +97,15 @@ impl Guesses {
             let guess = ArrowGuess::new(edge, dots_matter && nodes[edge.to].kind != Kind::Database);
             // "Events" that go into a database are data, not a way to call it.
             let is_data = nodes[edge.to].kind == Kind::Database && !has_word(&edge.label, "async asynchronous");
+            // Metrics that are sent to a service or a queue are its load.
+            let is_report = guess.direction == Direction::Removed
+                && matches!(nodes[edge.to].kind, Kind::Service | Kind::Queue | Kind::Log)
+                && has_word(&edge.label, "metric telemetry")
+                && !has_word(&edge.label, "scrape");
             if is_data && guess.mode == Mode::Asynchronous {
                 ArrowGuess { mode: Mode::Required, ..guess }
+            } else if is_report {
+                ArrowGuess { mode: Mode::Asynchronous, direction: Direction::Inferred, ..guess }
             } else {
                 guess
             }

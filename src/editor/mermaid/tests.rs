@@ -462,3 +462,17 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn stores_without_a_common_name_are_not_replicas() {
+    assert_eq!(calls(&flowchart("users --> api --> a[(A)] & b[(B)]").document), "users>api api>a api>b");
+    let named_by_role = flowchart("users --> api --> a[(Primary)] & b[(Replica)]");
+    assert_eq!(named_by_role.document.groups.last().map(|group| group.count), Some(2));
+}
+
+#[test]
+fn metrics_that_are_sent_to_a_service_are_an_asynchronous_call() {
+    let diagram = flowchart("users --> api -->|metrics| billing");
+    assert_eq!(calls(&diagram.document), "users>api api>billing");
+    assert_eq!(notes(&diagram), [(2, pair(NoteKind::Asynchronous, "api", "billing"))]);
+}
