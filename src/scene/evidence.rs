@@ -142,7 +142,14 @@ fn draw_pin(scene: &Scene, placer: &TextPlacer, list: &mut DisplayList, pin: &Pi
         }
         None => {
             let first = corner(scene, pin.from, 1.0)?;
-            (0..8u8).map(|step| first.offset(-2.1, 0.0, PIN_RADIUS * f32::from(step))).find(is_free)?
+            // Further pins go down the right side of a card, because its title is along the top.
+            let has_card = scene.sprite(pin.from)?.card.is_some();
+            let down =
+                (0..if has_card { 4u8 } else { 1 }).map(|step| first.offset(0.0, 2.1, PIN_RADIUS * f32::from(step)));
+            let down = down.map(|at| if has_card && at != first { at.offset(1.0, 0.0, PIN_RADIUS * 0.6) } else { at });
+            let above = first.offset(0.0, -1.0, if has_card { PIN_RADIUS * 0.6 } else { 0.0 });
+            let left = (1..8u8).map(|step| above.offset(-2.1, 0.0, PIN_RADIUS * f32::from(step)));
+            down.chain(left).find(is_free)?
         }
     };
     let at = Point::new(clamp(at.x, PIN_RADIUS, scene.view.width - PIN_RADIUS), at.y.max(PIN_RADIUS));
