@@ -113,7 +113,8 @@ impl Builtin {
     }
 }
 
-/// Reads the exercises in the order of the course. The scripts in an exercise's folder become its `code.files`.
+/// Reads the exercises in the order of the course. The scripts in an exercise's folder become its `code.files`,
+/// and those of the later stages that continue it.
 fn exercises() -> Vec<Builtin> {
     const FOLDER: &str = "static/course";
     println!("cargo:rerun-if-changed={FOLDER}");
@@ -130,6 +131,11 @@ fn exercises() -> Vec<Builtin> {
     let folders = files_in(Path::new(FOLDER)).into_iter().filter(|path| path.is_dir());
     let mut exercises: Vec<Builtin> = folders.map(exercise).collect();
     exercises.sort_by_key(Builtin::order);
+    for index in 1..exercises.len() {
+        if exercises[index].document["exercise"]["continues"] == *exercises[index - 1].name {
+            exercises[index].document["code"] = exercises[index - 1].document["code"].clone();
+        }
+    }
     exercises
 }
 

@@ -100,7 +100,7 @@ impl Scenario {
     pub fn find_failure(&self, runs: u32) -> Result<Option<Simulation>, Error> {
         for index in 0..runs {
             if FaultSearch::new(&self.0)?.try_run(index, || true).is_none() {
-                let failure = FaultSearch::new(&self.0)?.shrink(index);
+                let failure = FaultSearch::new(&self.0)?.shrink(index, |_| true);
                 return failure.map(|failure| Simulation::replay(&failure.moment)).transpose();
             }
         }

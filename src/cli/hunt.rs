@@ -48,7 +48,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         FaultSearch::new(start).ok()?.ending_at(Some(until)).try_run(index, is_needed).inspect(|_| progress.inc(1))
     })?;
     progress.finish_and_clear();
-    let failure = indices.get(passed.len()).and_then(|index| search.shrink(*index));
+    let failure = indices.get(passed.len()).and_then(|index| search.shrink(*index, |_| true));
     let inconclusive = passed.iter().filter(|run| run.verdict == OverallVerdict::Unknown).count();
     let mut untriggered = UntriggeredChecks::default();
     if failure.is_none() {

@@ -88,6 +88,15 @@ pub trait Check {
     fn doubt(&self) -> Option<Inconclusive> {
         None
     }
+    /// Returns why the check has had nothing to examine, if the input that it reads is optional.
+    fn omission(&self) -> Option<&'static str> {
+        None
+    }
+    /// Returns the limit that the check applies, as a short phrase, if a setting gives it.
+    fn limit(&self, world: &World) -> Option<String> {
+        let _ = world;
+        None
+    }
     /// Adds the check's memory use to `usage`, marking shared data. Prefer to overestimate.
     fn weigh(&self, usage: &mut MemoryUsage);
     /// Clones the check for a snapshot.

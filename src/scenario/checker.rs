@@ -74,6 +74,9 @@ impl Checker {
     pub fn events(&self) -> &'static [&'static str] {
         if let Checker::Check(check) = self { check.events() } else { &[] }
     }
+    pub fn as_check(&self) -> Option<&dyn Check> {
+        if let Checker::Check(check) = self { Some(&**check) } else { None }
+    }
     /// See [`Check::is_evidence`].
     pub fn is_evidence(&self, record: &Record, world: &World) -> bool {
         matches!(self, Checker::Check(check) if check.is_evidence(record, world))

@@ -35,6 +35,8 @@ schema! {
         pub hints: Vec<String> [silent],
         /// The number of seeds on which a solution is checked, counted from the scenario's seed.
         pub seeds: u32 = 20,
+        /// The name of the built-in exercise that is the previous stage. The reader starts from their code for it.
+        pub continues: Option<String> [silent],
     }
 }
 
@@ -48,6 +50,12 @@ crate::choice! {
         Kill = "kill",
         /// A target pauses and resumes.
         Pause = "pause",
+        /// Messages are held, and delivered late. Only with `aims`.
+        Hold = "hold",
+        /// Some seeds have faster links, or reorder many messages. Only with `aims`.
+        Delay = "delay",
+        /// Some seeds have a lower or a higher request rate. Only with `aims`.
+        Load = "load",
     }
 }
 
@@ -67,5 +75,7 @@ schema! {
         pub interval: Micros = Micros::secs(10),
         /// The time by which every fault is repaired.
         pub until: Time,
+        /// Whether 7 of 8 seeds time their faults by what the nodes do, such as a change of leader or a disk write.
+        pub aims: bool [silent],
     }
 }

@@ -1,4 +1,4 @@
-//! Fault search: runs a scenario with different seeds and random faults until a property is violated, then shrinks the
+//! Fault search: runs a scenario with different seeds and faults, random or aimed, until a property is violated, then shrinks the
 //! faults to a minimal set that still violates it.
 
 use std::rc::Rc;
@@ -6,10 +6,12 @@ use std::rc::Rc;
 use crate::model::{Glyph, OverallVerdict, Violation, find_kind};
 #[cfg(not(target_arch = "wasm32"))]
 use crate::scenario::Run;
-use crate::scenario::{Document, FaultKind, MAX_PLANS, Problem, SimAction};
-use crate::sim::{Dist, Micros, PlainNumber, RngPurpose, RngStream, Time, Value};
+use crate::scenario::{Document, NemesisFault, Problem, SimAction};
+use crate::sim::{Micros, NodeId, PlainNumber, Time, Value};
 
-use super::shrink::{Fault, Shrinker, TIME_GRID_MICROS};
+use super::aim::{Aimer, Scope, Tactic};
+use super::random_faults::{Target, sample_faults};
+use super::shrink::{Fault, Shrinker};
 use super::{Cursor, Moment, TimedAction, Timeline, nemesis};
 
 /// The default number of runs of a search.
@@ -19,25 +21,24 @@ const RUNS_PER_LEVEL: u32 = 100;
 const MAX_CONCURRENT_FAULTS: u32 = 3;
 /// Without a nemesis, a run lasts for the scenario's length, but at most this long.
 const MAX_RUN_DURATION: Micros = Micros::secs(60);
-/// The mean number of faults per run, before the concurrency limit is applied.
-const MEAN_FAULTS_PER_RUN: u64 = 8;
 /// While shrinking, a violation up to this much later still counts as the same one.
 const SHRINK_SLACK: Micros = Micros::secs(2);
-/// The injected faults: recoverable ones that every real system must tolerate.
-const FAULT_KINDS: [FaultKind; 3] = [FaultKind::Kill, FaultKind::Isolate, FaultKind::Pause];
-
-/// A node that faults may hit: any that is not part of the test harness.
-struct Target {
-    name: Rc<str>,
-    /// Clients are only paused, because without clients a service's properties hold trivially.
-    is_client: bool,
-}
+/// The records that shrinking may produce in an exercise, which are a few seconds of JavaScript.
+const EXERCISE_SHRINK_RECORDS: u64 = 250_000;
+/// Aimed faults depend on each other's timing, so few can be omitted. A failure with more than this many is first sought
+/// again, with other aimed faults in less time.
+const FEW_FAULTS: usize = 5;
+const MAX_RETRIES: u32 = 40;
+/// The limits of an aimed fault's usual length. Without a nemesis, it is this fraction of the run.
+const MAX_PACE: Micros = Micros::secs(3);
+const MIN_PACE: Micros = Micros::ms(100);
+const PACES_PER_RUN: u64 = 20;
 
 enum FaultSource {
     /// Crashes, isolation and pauses, in addition to the scheduled events.
     Random(Vec<Target>),
     /// The faults of the document's nemesis, if it has one, on these nodes. They replace the scheduled events.
-    Nemesis(Vec<String>),
+    Nemesis(Vec<(NodeId, String)>),
 }
 
 /// A running or finished fault search.
@@ -59,7 +60,12 @@ pub struct FaultSearch {
     /// The run in progress, and its faults.
     timeline: Timeline,
     faults: Vec<Fault>,
+    /// Adds faults to the run in progress.
+    aimer: Option<Aimer>,
     shrinking: Option<Shrinker>,
+    /// The records spent on shrinking, and its runs with other aimed faults.
+    shrink_records: u64,
+    retries: u32,
     finished: bool,
 }
 
@@ -170,13 +176,17 @@ impl FaultSearch {
             let group = document.groups.iter().position(|group| Some(&group.name) == attacked);
             let members = group.map_or(&[][..], |group| world.members(group));
             (
-                FaultSource::Nemesis(members.iter().map(|id| world.released_name(*id).to_owned()).collect()),
+                FaultSource::Nemesis(members.iter().map(|id| (*id, world.released_name(*id).to_owned())).collect()),
                 document.length,
             )
         } else {
             let targets = world.nodes().filter_map(|(_, node)| {
                 let kind = find_kind(node.kind).filter(|kind| !kind.is_test_harness)?;
-                Some(Target { name: world.released_name(node.id).into(), is_client: kind.glyph == Glyph::Client })
+                Some(Target {
+                    id: node.id,
+                    name: world.released_name(node.id).into(),
+                    is_client: kind.glyph == Glyph::Client,
+                })
             });
             (FaultSource::Random(targets.collect()), document.length.min(MAX_RUN_DURATION))
         };
@@ -194,7 +204,10 @@ impl FaultSearch {
             untriggered: UntriggeredChecks::default(),
             timeline,
             faults: Vec::new(),
+            aimer: None,
             shrinking: None,
+            shrink_records: 0,
+            retries: 0,
             finished: false,
         };
         search.next_run();
@@ -246,9 +259,14 @@ impl FaultSearch {
             return true;
         }
         let uses_nemesis = self.uses_nemesis();
+        let until = match &self.shrinking {
+            Some(shrinker) if self.aimer.is_some() => Time(shrinker.violation.at.0 / 4 * 3),
+            Some(shrinker) if !uses_nemesis => shrinker.violation.at + SHRINK_SLACK,
+            Some(shrinker) if self.tactic().is_some() => self.until.min(shrinker.violation.at + SHRINK_SLACK),
+            _ => self.until,
+        };
+        let reached_end = self.advance_run(until, steps);
         let wanted = self.shrinking.as_ref().map(|shrinker| &shrinker.violation);
-        let until = wanted.filter(|_| !uses_nemesis).map_or(self.until, |wanted| wanted.at + SHRINK_SLACK);
-        let reached_end = self.timeline.advance(until, steps);
         if reached_end {
             self.timeline.conclude();
             let run = self.timeline.run();
@@ -267,6 +285,37 @@ impl FaultSearch {
             self.on_run_ended(violation);
         }
         self.finished
+    }
+
+    /// Advances the run in progress by at most `steps` steps. Returns whether it has reached `until`.
+    fn advance_run(&mut self, until: Time, steps: u64) -> bool {
+        if self.aimer.is_none() {
+            return self.timeline.advance(until, steps);
+        }
+        // The aimer sees every step, so its faults do not depend on how the work is divided.
+        let violations = self.timeline.run().violation_count();
+        for _ in 0..steps {
+            if self.timeline.advance(until, 1) {
+                return true;
+            }
+            let Timeline { log, run, .. } = &mut self.timeline;
+            if let Some(aimer) = &mut self.aimer
+                && aimer.observe(log.iter(), &run.world)
+            {
+                self.faults = aimer.faults().to_vec();
+                self.timeline.branches.current_mut().actions = Rc::new(self.moment(0, &self.faults).acts);
+            }
+            self.timeline.log.clear();
+            if self.timeline.run().violation_count() > violations {
+                break;
+            }
+        }
+        false
+    }
+
+    /// Returns the violation that is being shrunk.
+    pub(crate) fn violation(&self) -> Option<&Violation> {
+        self.shrinking.as_ref().map(|shrinker| &shrinker.violation)
     }
 
     /// Cancels the search. A counterexample is kept, but may not be minimal.
@@ -308,41 +357,119 @@ impl FaultSearch {
         Moment { document, seed, settings, acts: actions, cursor: Cursor::default() }
     }
 
-    fn start_run(&mut self, seed: u64, faults: Vec<Fault>) {
-        match Timeline::from_moment(self.document.clone(), &self.moment(seed, &faults)) {
+    fn start_run(&mut self, faults: Vec<Fault>) {
+        self.aimer = None;
+        match Timeline::from_moment(self.document.clone(), &self.moment(self.seed(), &faults)) {
             Ok(timeline) => (self.timeline, self.faults) = (timeline.forward_only(), faults),
             // Not expected: the same document and settings have loaded before.
             Err(_) => self.finished = true,
         }
     }
 
+    fn start_aimed_run(&mut self, tactic: Tactic, scope: Scope) {
+        self.start_run(Vec::new());
+        let aimer = Aimer::new(tactic, scope, &self.timeline.run().world, self.seed(), self.retries);
+        self.faults = aimer.faults().to_vec();
+        self.timeline.branches.current_mut().actions = Rc::new(self.moment(0, &self.faults).acts);
+        self.timeline.log_from = Time::ZERO;
+        self.aimer = Some(aimer);
+    }
+
+    /// Returns the seed of the current run.
+    fn seed(&self) -> u64 {
+        self.first_seed.wrapping_add(u64::from(self.runs.saturating_sub(1)))
+    }
+
+    /// Returns how the current run aims its faults, if it does.
+    fn tactic(&self) -> Option<(Tactic, Scope)> {
+        let (position, scope) = match (&self.source, &self.document.nemesis) {
+            (FaultSource::Nemesis(nodes), Some(nemesis)) if nemesis.aims => {
+                let scope = Scope {
+                    nodes: nodes.clone(),
+                    group: Some(nemesis.group.clone()),
+                    kinds: nemesis.faults.clone(),
+                    pace: nemesis.interval.clamp(MIN_PACE, MAX_PACE),
+                    until: nemesis.until,
+                    max_concurrent: usize::MAX,
+                };
+                (self.seed(), scope)
+            }
+            // A scenario's properties assume its own load and delays, so those stay.
+            (FaultSource::Random(targets), _) if self.runs.is_multiple_of(2) => {
+                let servers = targets.iter().filter(|target| !target.is_client);
+                let scope = Scope {
+                    nodes: servers.map(|target| (target.id, target.name.to_string())).collect(),
+                    group: None,
+                    kinds: vec![NemesisFault::Partition, NemesisFault::Kill, NemesisFault::Hold],
+                    pace: Micros(self.until.0 / PACES_PER_RUN).clamp(MIN_PACE, MAX_PACE),
+                    until: self.until,
+                    max_concurrent: self.max_concurrent_faults() as usize,
+                };
+                (u64::from(self.runs / 2 + 1), scope)
+            }
+            _ => return None,
+        };
+        Some((Tactic::at(position, &scope)?, scope))
+    }
+
     /// Starts the next run, with a new seed and new faults.
     fn next_run(&mut self) {
-        let seed = self.first_seed.wrapping_add(u64::from(self.runs));
         self.runs += 1;
+        if let Some((tactic, scope)) = self.tactic() {
+            return self.start_aimed_run(tactic, scope);
+        }
         let faults = match (&self.source, &self.document.nemesis) {
             (FaultSource::Random(targets), _) => {
-                sample_faults(seed, self.max_concurrent_faults() as usize, targets, self.until)
+                sample_faults(self.seed(), self.max_concurrent_faults() as usize, targets, self.until)
             }
-            (FaultSource::Nemesis(nodes), Some(nemesis)) => nemesis::sample_faults(nemesis, nodes, seed),
+            (FaultSource::Nemesis(nodes), Some(nemesis)) => {
+                let names: Vec<String> = nodes.iter().map(|(_, name)| name.clone()).collect();
+                nemesis::sample_faults(nemesis, &names, self.seed())
+            }
             (FaultSource::Nemesis(_), None) => Vec::new(),
         };
-        self.start_run(seed, faults);
+        self.start_run(faults);
     }
 
     /// Starts the next seed or the next attempt at shrinking, or ends the search.
     fn on_run_ended(&mut self, violation: Option<Violation>) {
-        let faults = std::mem::take(&mut self.faults);
-        match (violation, self.shrinking.as_mut()) {
-            (Some(violation), None) => self.shrinking = Some(Shrinker::new(violation, faults, self.uses_nemesis())),
-            (Some(violation), Some(shrinker)) => shrinker.accept(violation, faults),
-            (None, Some(shrinker)) => shrinker.reject(),
-            (None, None) => {}
+        let (faults, is_aimed, shortens) =
+            (std::mem::take(&mut self.faults), self.aimer.is_some(), self.uses_nemesis());
+        if self.is_shrinking() {
+            // A run goes on after its violation until the end of the batch, which must not affect the result.
+            self.shrink_records +=
+                violation.as_ref().map_or(self.timeline.run().world.last_record(), |found| found.record).0;
         }
-        match self.shrinking.as_mut().map(Shrinker::next_candidate) {
-            Some(Some(faults)) => self.start_run(self.timeline.seed(), faults),
+        match (violation, self.shrinking.as_mut()) {
+            (Some(violation), _) if is_aimed => {
+                let found = Shrinker::new(violation, faults, shortens).by_halves();
+                self.shrinking.take_if(|known| known.faults.len() > found.faults.len());
+                self.shrinking.get_or_insert(found);
+            }
+            (Some(violation), None) => self.shrinking = Some(Shrinker::new(violation, faults, shortens)),
+            (Some(violation), Some(shrinker)) => shrinker.accept(violation, faults),
+            (None, Some(shrinker)) if !is_aimed => shrinker.reject(),
+            (None, _) => {}
+        }
+        match self.shrinking {
+            Some(_) => self.continue_shrinking(is_aimed),
             None if self.runs < self.max_runs => self.next_run(),
-            _ => self.finished = true,
+            None => self.finished = true,
+        }
+    }
+
+    fn continue_shrinking(&mut self, may_retry: bool) {
+        let budget = if self.document.exercise.is_some() { EXERCISE_SHRINK_RECORDS } else { u64::MAX };
+        let has_many = self.shrinking.as_ref().is_some_and(|shrinker| shrinker.faults.len() > FEW_FAULTS);
+        let retries = may_retry && has_many && self.retries < MAX_RETRIES && self.shrink_records < budget / 2;
+        if let Some((tactic, scope)) = self.tactic().filter(|_| retries) {
+            self.retries += 1;
+            return self.start_aimed_run(tactic, scope);
+        }
+        let shrinker = self.shrinking.as_mut().filter(|_| self.shrink_records < budget);
+        match shrinker.and_then(Shrinker::next_candidate) {
+            Some(faults) => self.start_run(faults),
+            None => self.finished = true,
         }
     }
 }
@@ -362,7 +489,13 @@ impl FaultSearch {
         self.until
     }
 
-    /// Returns the inputs of the run in progress, with the cursor at its end.
+    /// Returns the inputs of the run in progress with all its faults, for which an aimed run is executed.
+    pub(crate) fn planned_run(mut self) -> Moment {
+        while self.aimer.is_some() && !self.advance_run(self.until, Self::BATCH) {}
+        self.current_run()
+    }
+
+    /// Returns the inputs of the run in progress so far, with the cursor at its end.
     pub(crate) fn current_run(&self) -> Moment {
         Moment { cursor: Cursor { at: self.until, steps: None }, ..self.moment(self.timeline.seed(), &self.faults) }
     }
@@ -380,7 +513,7 @@ impl FaultSearch {
         self.runs = index;
         self.next_run();
         while !self.finished && is_needed(self.timeline.run()) {
-            let finished = self.timeline.advance(self.until, Self::BATCH);
+            let finished = self.advance_run(self.until, Self::BATCH);
             if finished {
                 self.timeline.conclude();
             }
@@ -394,11 +527,14 @@ impl FaultSearch {
         None
     }
 
-    /// Repeats the run with this index, which [`FaultSearch::try_run`] found to fail, and shrinks its faults.
-    pub(crate) fn shrink(&mut self, index: u32) -> Option<Counterexample> {
+    /// Repeats the run with this index, which [`FaultSearch::try_run`] found to fail, and shrinks its faults for as long
+    /// as `goes_on` returns true. That is first called as soon as the violation has recurred.
+    pub(crate) fn shrink(&mut self, index: u32, mut goes_on: impl FnMut(&Violation) -> bool) -> Option<Counterexample> {
         (self.runs, self.max_runs) = (index, index + 1);
         self.next_run();
-        while !self.advance(Self::BATCH) {}
+        while !self.advance(Self::BATCH) {
+            self.finished = self.violation().is_some_and(|violation| !goes_on(violation));
+        }
         self.counterexample()
     }
 }
@@ -407,39 +543,4 @@ impl FaultSearch {
 fn is_edit(action: &SimAction) -> bool {
     use SimAction::{Add, Cores, Link, Remove, Set, Unwire, Wire};
     matches!(action, Add { .. } | Remove { .. } | Wire { .. } | Unwire { .. } | Set { .. } | Cores { .. } | Link { .. })
-}
-
-/// Samples a run's faults: at most `max_concurrent` at a time, each on a different target.
-fn sample_faults(seed: u64, max_concurrent: usize, targets: &[Target], until: Time) -> Vec<Fault> {
-    let mut rng = RngStream::new(seed, RngPurpose::Plan(MAX_PLANS as u32));
-    let mean = Micros(until.0 / MEAN_FAULTS_PER_RUN);
-    let mut sample = |mean: Micros| {
-        let duration = Dist::Exponential { mean }.sample(&mut rng);
-        (Micros((duration.0 / TIME_GRID_MICROS + 1) * TIME_GRID_MICROS), rng.bits(), rng.bits())
-    };
-    let (mut faults, mut now) = (Vec::new(), Time::ZERO);
-    let mut active: Vec<(Time, usize)> = Vec::new();
-    loop {
-        let (gap, target_draw, kind_draw) = sample(mean);
-        let (duration, ..) = sample(Micros(mean.0 / 2));
-        now += gap;
-        if now >= until {
-            return faults;
-        }
-        active.retain(|(until, _)| *until >= now);
-        let Some(target) = target_draw.checked_rem(targets.len() as u64).map(|index| index as usize) else {
-            return faults;
-        };
-        if active.len() >= max_concurrent || active.iter().any(|(_, other)| *other == target) {
-            continue;
-        }
-        active.push((now + duration, target));
-        let Target { name, is_client } = &targets[target];
-        let kind =
-            if *is_client { FaultKind::Pause } else { FAULT_KINDS[(kind_draw % FAULT_KINDS.len() as u64) as usize] };
-        let actions = |inject: bool, at: Time| {
-            kind.actions(name, inject).into_iter().map(move |action| TimedAction { at, act: action })
-        };
-        faults.push(actions(true, now).chain(actions(false, now + duration)).collect());
-    }
 }

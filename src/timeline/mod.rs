@@ -3,6 +3,7 @@
 //! A history is a document, a seed, settings and a list of actions. Runs are deterministic, so any point of a history
 //! can be restored exactly by replaying from a snapshot.
 
+mod aim;
 mod branches;
 mod breakpoints;
 mod copy;
@@ -12,6 +13,7 @@ mod lesson;
 mod marks;
 mod moment;
 mod nemesis;
+mod random_faults;
 mod recall;
 mod revisions;
 mod schedule;

@@ -3,7 +3,7 @@
 //! Partitions follow one another, and so do kills and pauses. The two sequences are independent, so they can overlap.
 
 use crate::scenario::{FaultKind, MAX_LIST_LEN, MAX_PLANS, Nemesis, NemesisFault, SimAction};
-use crate::sim::{PlainNumber, RngPurpose, RngStream, Time};
+use crate::sim::{PlainNumber, RngPurpose, RngStream, Time, Value};
 
 use super::shrink::{Fault, TIME_GRID_MICROS};
 use super::{MAX_ACTIONS, TimedAction};
@@ -140,6 +140,22 @@ pub(super) fn describe_fault(start: &TimedAction, actions: &[TimedAction], group
             };
             (fault, SimAction::HealAll {})
         }
+        SimAction::Cut { between, one_way } => {
+            let repair = SimAction::Heal { between: between.clone(), one_way: *one_way };
+            (tr!("messages from {} lost", between.0), repair)
+        }
+        SimAction::Hold { between, one_way } => {
+            let (a, b) = between;
+            let fault = match (b == group, one_way) {
+                (false, _) => tr!("messages between {a} and {b} held"),
+                (true, false) => tr!("messages to and from {a} held"),
+                (true, true) => tr!("messages from {a} held"),
+            };
+            (fault, SimAction::Release { between: between.clone(), one_way: *one_way })
+        }
+        SimAction::Link { delay: Some(_), .. } => return tr!("faster links"),
+        SimAction::Link { .. } => return tr!("many reordered messages"),
+        SimAction::Set { value: Value::Number(rate), .. } => return tr!("{} requests per second", PlainNumber(*rate)),
         other => return other.describe(),
     };
     let from = PlainNumber(start.at.seconds());
@@ -168,7 +184,7 @@ mod tests {
             for (interval, until) in [(10, 0), (10, 150), (10, 250), (10, 950), (10_000, 20_000), (10, 3_600_000)] {
                 let faults = vec![NemesisFault::Partition, NemesisFault::Kill, NemesisFault::Pause];
                 let (interval, until) = (Micros::ms(interval), Time::ZERO + Micros::ms(until));
-                let nemesis = Nemesis { faults, group: "nodes".to_owned(), interval, until };
+                let nemesis = Nemesis { faults, group: "nodes".to_owned(), interval, until, aims: false };
                 for seed in 0..10 {
                     let faults = sample_faults(&nemesis, &nodes(count), seed);
                     assert_eq!(faults.is_empty(), count == 0 || until.0 < 2 * TIME_GRID_MICROS);

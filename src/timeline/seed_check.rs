@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use crate::model::Violation;
 use crate::scenario::{Document, Problem};
 use crate::sim::Value;
 
@@ -55,8 +56,9 @@ impl SeedCheck {
         self.search.runs() - self.search.inconclusive_runs() - u32::from(!is_last_run_complete)
     }
 
-    pub fn is_shrinking(&self) -> bool {
-        self.outcome.is_none() && self.search.is_shrinking()
+    /// Returns the violation whose faults are being shrunk.
+    pub fn shrinking(&self) -> Option<&Violation> {
+        self.search.violation().filter(|_| self.outcome.is_none())
     }
 
     pub fn outcome(&self) -> Option<&SeedOutcome> {

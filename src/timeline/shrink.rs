@@ -21,6 +21,8 @@ pub(super) struct Shrinker {
     pub faults: Vec<Fault>,
     /// The index of the fault that the current candidate omits. Past the end, the candidate shortens a fault instead.
     omitted: usize,
+    /// The number of faults that it omits, from that index on.
+    width: usize,
     /// The half that it then keeps. Fault `i` has the halves `2i` and `2i + 1`.
     kept_half: usize,
     shortening_runs_left: u32,
@@ -33,12 +35,17 @@ impl Shrinker {
     pub fn new(violation: Violation, faults: Vec<Fault>, shortens: bool) -> Shrinker {
         let faults = started_by(violation.at, faults);
         let shortening_runs_left = if shortens { MAX_SHORTENING_RUNS } else { 0 };
-        Shrinker { violation, faults, omitted: 0, kept_half: 0, shortening_runs_left, has_changed: false }
+        Shrinker { violation, faults, omitted: 0, width: 1, kept_half: 0, shortening_runs_left, has_changed: false }
+    }
+
+    /// Omits several faults at a time first, which is faster if there are many.
+    pub fn by_halves(self) -> Shrinker {
+        Shrinker { width: (self.faults.len() / 2).max(1), ..self }
     }
 
     /// Returns whether every fault has been shown to be necessary.
     pub fn is_minimal(&self) -> bool {
-        self.omitted >= self.faults.len()
+        self.omitted >= self.faults.len() && (self.width == 1 || self.faults.is_empty())
     }
 
     /// Records that the last candidate still causes the violation.
@@ -55,18 +62,23 @@ impl Shrinker {
         if self.is_minimal() {
             self.kept_half += 1;
         } else {
-            self.omitted += 1;
+            self.omitted += self.width;
         }
     }
 
     /// Returns the faults to try next, or `None` if shrinking is over.
     pub fn next_candidate(&mut self) -> Option<Vec<Fault>> {
+        if self.omitted >= self.faults.len() && self.width > 1 {
+            self.width = (self.width / 2).min(self.faults.len()).max(1);
+            self.omitted = 0;
+            self.has_changed = false;
+        }
         if self.is_minimal() && std::mem::take(&mut self.has_changed) {
             self.omitted = 0;
         }
         let mut candidate = self.faults.clone();
         if !self.is_minimal() {
-            candidate.remove(self.omitted);
+            candidate.drain(self.omitted..candidate.len().min(self.omitted + self.width));
             return Some(candidate);
         }
         self.shortening_runs_left = self.shortening_runs_left.checked_sub(1)?;

@@ -28,6 +28,8 @@ pub enum Task {
     Fix { step: usize, seeds: Seeds },
     /// Keep the properties on every seed, with JavaScript or with the named executable.
     Write { seeds: Seeds, executable: Option<PathBuf> },
+    /// Pass an exercise and each of the stages that it continues, with JavaScript. The seeds override each stage's own.
+    Stages { first_seed: Option<u64>, runs: Option<u32> },
 }
 
 pub struct Assignment {
@@ -54,6 +56,16 @@ impl Assignment {
     pub fn read(args: &Args) -> Result<Assignment, CliError> {
         let moment = input::resolve(&args.assignment, &RecordingOptions::default())?.moment;
         let seeds = |first, count| Seeds { first: args.seed.unwrap_or(first), count: args.runs.unwrap_or(count) };
+        if args.by_stage {
+            if moment.document.exercise.as_ref().is_none_or(|exercise| exercise.continues.is_none()) {
+                return Err(CliError::new(
+                    "--by-stage: expected an exercise that continues another, such as write-raft",
+                ));
+            }
+            let document = Rc::new(moment.document.with_settings(&moment.settings)?);
+            super::exercise::stages(&document)?;
+            return Ok(Assignment { document, task: Task::Stages { first_seed: args.seed, runs: args.runs } });
+        }
         if moment.document.code.is_some() && args.step.is_none() {
             let document = Rc::new(moment.document.with_settings(&moment.settings)?);
             require_checks(&Run::new(document.clone(), document.seed)?)?;
@@ -91,7 +103,7 @@ impl Assignment {
             Task::Break { step } | Task::Fix { step, .. } => {
                 format!("{title}, step {}: {}", step + 1, self.document.guided_steps()[step].title)
             }
-            Task::Write { .. } => title.clone(),
+            Task::Write { .. } | Task::Stages { .. } => title.clone(),
         }
     }
 

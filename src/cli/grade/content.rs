@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use crate::cli::destination::extension;
 use crate::cli::input;
 use crate::cli::output::CliError;
-use crate::cli::test::sources::{Program, SourceError, find_main};
+use crate::cli::test::sources::{Program, SourceError, find_main, is_script};
 use crate::link::{self, Builtins, DecodedLink, ScenarioCatalog};
 use crate::player::FetchedCatalog;
 use crate::scenario::{Code, Document, RecordingOptions};
@@ -20,7 +20,6 @@ use super::submission::Source;
 
 /// A larger file is not searched for a link.
 const MAX_TEXT_BYTES: u64 = 4 << 20;
-const SCRIPT_EXTENSIONS: [&str; 5] = ["js", "mjs", "cjs", "ts", "mts"];
 const EMPTY: &str = "the submission is empty";
 const ONE_EACH: &str = "If these are several students' work, name each (FOLDER/*), or list their links in a CSV file";
 
@@ -125,7 +124,8 @@ impl Files {
     }
 
     fn code(&self, assignment: &Document) -> Result<Option<Code>, CliError> {
-        let scripts: Vec<&PathBuf> = self.files.iter().filter(|file| has_extension(file, &SCRIPT_EXTENSIONS)).collect();
+        let scripts: Vec<&PathBuf> =
+            self.files.iter().filter(|file| is_script(file) || has_extension(file, &["ts", "mts"])).collect();
         let expected = assignment.code.iter().map(|code| self.root.join(&code.main)).find(|file| file.is_file());
         let declared = expected.or_else(|| find_main(&self.root).ok().filter(|_| self.root.is_dir()));
         let main = match (&declared, &scripts[..], &self.files[..]) {

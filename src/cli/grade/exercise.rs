@@ -9,7 +9,7 @@ use crate::cli::test::live::{self, Executable};
 use crate::cli::test::report::TestResult;
 use crate::cli::test::{document, page, runner};
 use crate::link::ViewState;
-use crate::scenario::{Code, Document};
+use crate::scenario::{Code, Document, builtin};
 use crate::timeline::{Cursor, FaultSearch, Moment};
 
 use super::assignment::Seeds;
@@ -27,7 +27,7 @@ pub fn link_to_start(start: &Moment) -> Option<Replay> {
 }
 
 pub fn grade_script(start: Moment, seeds: Seeds, threads: u16) -> Result<Mark, CliError> {
-    let result = runner::run(start, seeds.count, &Sharding { jobs: Some(threads), shard: (1, 1) })?;
+    let result = runner::run(start, seeds.count, &Sharding { jobs: Some(threads), shard: (1, 1) }, false)?;
     let replay = match (&result.failure, result.undecided_run()) {
         (Some(failure), _) => failure.link.clone().map(Replay::Fragment),
         (None, run) => run.and_then(|run| link_to_start(&Moment { seed: run.seed, ..result.start.clone() })),
@@ -37,6 +37,38 @@ pub fn grade_script(start: Moment, seeds: Seeds, threads: u16) -> Result<Mark, C
         mark.reason += " The program is too large for a replay link.";
     }
     Ok(mark)
+}
+
+/// Returns the stages that lead to an exercise, and then the exercise itself.
+pub fn stages(last: &Document) -> Result<Vec<Document>, CliError> {
+    let mut stages = vec![last.clone()];
+    while let Some(previous) = stages[0].exercise.as_ref().and_then(|exercise| exercise.continues.as_ref()) {
+        stages.insert(0, builtin(previous)?);
+    }
+    Ok(stages)
+}
+
+/// Runs every stage. The mark explains the first that does not pass. `first` and `count` override the stages' seeds.
+pub fn grade_stages(
+    last: &Document,
+    code: &Code,
+    (first, count): (Option<u64>, Option<u32>),
+    threads: u16,
+) -> Result<Mark, CliError> {
+    let (mut results, mut first_failure) = (Vec::new(), None);
+    for stage in stages(last)? {
+        let own_count = stage.exercise.as_ref().map_or(1, |exercise| exercise.seeds);
+        let seeds = Seeds { first: first.unwrap_or(stage.seed), count: count.unwrap_or(own_count) };
+        let mark = grade_script(start_with(&stage, code, seeds)?, seeds, threads)?;
+        results.push((stage.name.clone(), mark.status == Status::Passed));
+        if mark.status != Status::Passed && first_failure.is_none() {
+            first_failure = Some(Mark { reason: format!("{}: {}", stage.name, mark.reason), ..mark });
+        }
+    }
+    let passed = results.iter().filter(|(_, has_passed)| *has_passed).count();
+    let mark = first_failure.unwrap_or(Mark::new(Status::Passed, ""));
+    let reason = format!("{passed} of {} stages pass. {}", results.len(), mark.reason);
+    Ok(Mark { reason: reason.trim_end().to_owned(), stages: results, ..mark })
 }
 
 pub fn grade_executable(document: &Document, path: &Path, seeds: Seeds, replay_path: &Path) -> Result<Mark, CliError> {
@@ -61,7 +93,9 @@ fn mark_of(result: &TestResult) -> Mark {
     };
     let Some(failure) = &result.failure else {
         let runs = if result.runs.len() == 1 { "1 seed".to_owned() } else { format!("{} seeds", result.runs.len()) };
-        return Mark::new(status, result.reason().unwrap_or(format!("Every property holds with {runs}.")));
+        let verdict = result.reason().unwrap_or(format!("Every property holds with {runs}."));
+        let warnings = result.shown_run().into_iter().flat_map(|run| run.warnings.iter().cloned());
+        return Mark::new(status, [verdict].into_iter().chain(warnings).collect::<Vec<_>>().join(" "));
     };
     let (seed, violation) = (failure.summary.seed, failure.violation());
     let reason = format!("Seed {seed} violates {}. {} {}", violation.check, violation.told, result.caveats().join(" "));

@@ -45,7 +45,8 @@ impl GradescopeFiles {
 
 impl Gradebook<'_> {
     fn score(&self, mark: &Mark) -> f64 {
-        if mark.status == Status::Passed { self.points } else { 0.0 }
+        // A third of a point needs no more digits than this.
+        if mark.status == Status::Passed { self.points } else { (self.points * mark.credit() * 1e4).round() / 1e4 }
     }
 
     fn replay(&self, mark: &Mark) -> Option<String> {
@@ -89,9 +90,11 @@ impl Gradebook<'_> {
         let submissions = self.rows.iter().map(|(submission, mark)| {
             json!({
                 "submission": submission.name,
+                "email": submission.email,
                 "path": submission.path(),
                 "result": mark.status.name(),
                 "score": self.score(mark),
+                "stages": mark.stages.iter().map(|(name, passed)| json!({ "name": name, "passed": passed })).collect::<Json>(),
                 "reason": mark.reason,
                 "details": mark.details,
                 "ignored": mark.ignored,
@@ -102,7 +105,8 @@ impl Gradebook<'_> {
     }
 
     pub fn write_csv(&self, mut out: Output) -> Result<(), CliError> {
-        let header = ["submission", "result", "score", "max_score", "reason", "ignored", "replay"].map(str::to_owned);
+        let header =
+            ["submission", "result", "score", "max_score", "reason", "ignored", "replay", "email"].map(str::to_owned);
         let rows = self.rows.iter().map(|(submission, mark)| {
             [
                 text_cell(&submission.name),
@@ -112,12 +116,18 @@ impl Gradebook<'_> {
                 text_cell(&mark.reason),
                 text_cell(&mark.ignored.join("; ")),
                 self.replay(mark).unwrap_or_default(),
+                text_cell(submission.email.as_deref().unwrap_or_default()),
             ]
         });
         let mut builder = csv::WriterBuilder::new();
         let mut writer =
             builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF).from_writer(Vec::new());
-        [header].into_iter().chain(rows).try_for_each(|row| writer.write_record(row)).map_err(std::io::Error::from)?;
+        let width = header.len() - usize::from(self.rows.iter().all(|(submission, _)| submission.email.is_none()));
+        [header]
+            .into_iter()
+            .chain(rows)
+            .try_for_each(|row| writer.write_record(&row[..width]))
+            .map_err(std::io::Error::from)?;
         writer.flush()?;
         // Excel reads UTF-8 only after a byte order mark.
         if !writer.get_ref().is_ascii() {

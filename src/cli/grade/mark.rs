@@ -55,10 +55,27 @@ pub struct Mark {
     /// The parts of the submission that the challenge does not allow.
     pub ignored: Vec<String>,
     pub replay: Option<Replay>,
+    /// With `--by-stage`: the name of each stage, and whether it passed.
+    pub stages: Vec<(String, bool)>,
 }
 
 impl Mark {
     pub fn new(status: Status, reason: impl Into<String>) -> Mark {
-        Mark { status, reason: reason.into(), details: String::new(), ignored: Vec::new(), replay: None }
+        Mark {
+            status,
+            reason: reason.into(),
+            details: String::new(),
+            ignored: Vec::new(),
+            replay: None,
+            stages: Vec::new(),
+        }
+    }
+
+    /// Returns the share of the points that it earns.
+    pub fn credit(&self) -> f64 {
+        match self.stages.len() {
+            0 => f64::from(self.status == Status::Passed),
+            count => self.stages.iter().filter(|(_, has_passed)| *has_passed).count() as f64 / count as f64,
+        }
     }
 }

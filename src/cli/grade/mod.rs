@@ -51,9 +51,12 @@ pub struct Args {
     /// The number of those seeds [default: as in the app]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=RUN_LIMIT))]
     runs: Option<u32>,
-    /// The score of a submission that passes. Any other gets 0
+    /// The score of a submission that passes. Any other gets 0, except with --by-stage
     #[arg(long, value_name = "N", default_value = "1", value_parser = super::test::parse_positive)]
     points: f64,
+    /// Give an equal share of the points for each stage of the exercise that passes
+    #[arg(long, conflicts_with_all = ["bin", "step"])]
+    by_stage: bool,
     /// Write the grades as CSV. -o NAME.csv does the same
     #[arg(long, value_name = "FILE")]
     csv: Option<String>,
@@ -98,8 +101,12 @@ pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exi
     }
 
     let marks = args.grade_all(&assignment, &submissions, &progress_bar(submissions.len() as u64))?;
-    let rows = submissions.iter().zip(marks).collect();
+    let rows = submissions.iter().zip(marks).filter_map(|(submission, mark)| Some((submission, mark?))).collect();
     let book = Gradebook { title: assignment.title(), points: args.points, app_url: args.page.as_deref(), rows };
+    if let Err(interrupted) = interrupt::check() {
+        save_partial(&book, csv_path, out)?;
+        return Err(interrupted);
+    }
     csv.map_or(Ok(()), |file| book.write_csv(file))?;
     gradescope.map_or(Ok(()), |files| book.write_gradescope(files))?;
     match (csv_path, args.json) {
@@ -108,6 +115,21 @@ pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exi
         (_, false) => book.print(csv_path.or(gradescope_path), out)?,
     }
     Ok(Exit::Success)
+}
+
+/// Prints the grades of an interrupted command, and saves them beside the CSV file, which stays as it was.
+fn save_partial(book: &Gradebook, csv_path: Option<&str>, out: &mut Output) -> Result<(), CliError> {
+    if book.rows.is_empty() {
+        return Ok(());
+    }
+    let path =
+        csv_path.filter(|path| *path != "-").map(|path| format!("{}.partial.csv", path.trim_end_matches(".csv")));
+    if let Some(path) = &path {
+        book.write_csv(Output::new(Some(path))?)?;
+    }
+    book.print(path.as_deref(), out)?;
+    out.line("Interrupted: the other submissions were not graded.")?;
+    out.flush()
 }
 
 impl Args {
@@ -123,12 +145,13 @@ impl Args {
         self.implies_csv(out_path) || self.implies_gradescope(out_path)
     }
 
+    /// Returns `None` for the submissions that an interruption left ungraded.
     fn grade_all(
         &self,
         assignment: &Assignment,
         submissions: &[Submission],
         progress: &ProgressBar,
-    ) -> Result<Vec<Mark>, CliError> {
+    ) -> Result<Vec<Option<Mark>>, CliError> {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(self.jobs.map_or(0, usize::from));
         let pool = pool.build().map_err(|error| CliError::new(format!("--jobs: {error}")))?;
         let timeout = self.timeout.unwrap_or(DEFAULT_TIMEOUT + assignment.real_time());
@@ -138,7 +161,10 @@ impl Args {
         let grade = |submission: &Submission| {
             let replay_path = self.replays.join(format!("{}.html", submission.file_name));
             let job = Job { assignment: assignment.clone(), source: submission.source.clone(), threads, replay_path };
-            job.run_in_worker(timeout).inspect(|_| progress.inc(1))
+            match interrupt::check().and_then(|()| job.run_in_worker(timeout)) {
+                Err(CliError::Interrupted(_)) => Ok(None),
+                graded => graded.inspect(|_| progress.inc(1)).map(Some),
+            }
         };
         interrupt::catch();
         let _orphans = OrphanReaper::start();

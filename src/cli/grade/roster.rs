@@ -6,11 +6,14 @@ use crate::cli::input;
 use crate::cli::output::CliError;
 
 use super::content::find_links;
-use super::submission::Source;
+use super::submission::{Source, Student};
 
 /// The words of a heading whose column identifies the student.
-const NAME_WORDS: [&str; 8] = ["name", "student", "email", "mail", "id", "username", "surname", "login"];
+const NAME_WORDS: [&str; 6] = ["name", "student", "id", "username", "surname", "login"];
+const EMAIL_WORDS: [&str; 2] = ["email", "mail"];
 const LINK_WORDS: [&str; 4] = ["link", "url", "submission", "answer"];
+/// These make "no link yet" a student's remark instead of a heading.
+const NEGATIONS: [&str; 6] = ["no", "not", "missing", "without", "later", "yet"];
 
 struct Row {
     line: u64,
@@ -29,40 +32,85 @@ impl Row {
     fn has_word(&self, column: usize, words: &[&str]) -> bool {
         self.cell(column).to_lowercase().split(|c: char| !c.is_alphanumeric()).any(|word| words.contains(&word))
     }
+
+    /// Returns whether a cell is a heading with one of the words. "Student 7" and "ana@mail.org" are data.
+    fn is_heading(&self, column: usize, words: &[&str]) -> bool {
+        self.has_word(column, words) && !self.cell(column).contains(|c: char| c == '@' || c.is_ascii_digit())
+    }
+
+    fn is_header(&self, link_column: usize) -> bool {
+        let names_student = |column| self.is_heading(column, &NAME_WORDS) || self.is_heading(column, &EMAIL_WORDS);
+        if self.cell(link_column).is_empty() || self.has_word(link_column, &NEGATIONS) {
+            return false;
+        }
+        self.has_word(link_column, &LINK_WORDS) || (0..self.cells.len()).any(names_student)
+    }
 }
 
-/// Returns each row's name and link. A row without a link is a submission too, so that no student goes missing.
-pub fn read(path: &Path, scenario: &str) -> Result<Vec<(String, Source)>, CliError> {
+/// The role of each column.
+struct Columns {
+    link: usize,
+    names: Vec<usize>,
+    email: Option<usize>,
+}
+
+impl Columns {
+    fn new(header: Option<&Row>, count: usize, link: usize) -> Columns {
+        let others: Vec<usize> = (0..count).filter(|column| *column != link).collect();
+        let Some(header) = header else { return Columns { link, names: others, email: None } };
+        let email = others.iter().copied().find(|column| header.has_word(*column, &EMAIL_WORDS));
+        let mut names = others.clone();
+        names.retain(|column| Some(*column) != email && header.has_word(*column, &NAME_WORDS));
+        if names.is_empty() && email.is_none() {
+            names = others;
+        }
+        Columns { link, names, email }
+    }
+
+    fn read(&self, row: &Row) -> Student {
+        // A student may have pasted the link into another field.
+        let misplaced = (0..row.cells.len()).find(|column| row.has_link(*column));
+        let link = if row.has_link(self.link) { self.link } else { misplaced.unwrap_or(self.link) };
+        let cells = self.names.iter().filter(|column| **column != link).map(|column| row.cell(*column));
+        let (addresses, words): (Vec<&str>, Vec<&str>) =
+            cells.filter(|cell| !cell.is_empty()).partition(|cell| self.email.is_none() && is_email(cell));
+        let listed = self.email.filter(|column| *column != link).map(|column| row.cell(column));
+        let email = listed.or(addresses.first().copied()).filter(|email| !email.is_empty()).map(str::to_owned);
+        let name = match words[..] {
+            [] => email.clone().unwrap_or_else(|| format!("line {}", row.line)),
+            _ => words.join(" "),
+        };
+        Student { name, email, source: Source::Text(row.cell(link).to_owned()) }
+    }
+}
+
+fn is_email(cell: &str) -> bool {
+    cell.split_once('@').is_some_and(|(user, host)| !user.is_empty() && host.contains('.')) && !cell.contains(' ')
+}
+
+/// Returns a student for each row, even one without a link, so that nobody goes missing.
+pub fn read(path: &Path, scenario: &str) -> Result<Vec<Student>, CliError> {
     let error = |message: String| CliError::new(format!("{}: {message}", path.display()));
     let text = input::read(path).map_err(|problem| error(problem.to_string()))?;
-    let tables = [b'|', b';', b',', b'\t'].map(|delimiter| parse(&text, delimiter));
-    // With the right delimiter, the most cells are a link and nothing else.
+    let rows = parse_any_dialect(&text);
+    let count = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+    let link = find_link_column(&rows, count, scenario).map_err(error)?;
+
+    let first_link = rows.iter().position(|row| (0..count).any(|column| row.has_link(column))).unwrap_or(0);
+    let header = rows[..first_link].iter().position(|row| row.is_header(link));
+    let columns = Columns::new(header.map(|index| &rows[index]), count, link);
+    let first_student = header.map_or(0, |index| index + 1);
+    Ok(rows[first_student..].iter().map(|row| columns.read(row)).collect())
+}
+
+/// Chooses the delimiter with which the most cells are a link and nothing else.
+fn parse_any_dialect(text: &str) -> Vec<Row> {
     let is_only_link = |cell: &&String| find_links(cell) == [cell.trim()];
     let score = |rows: &Vec<Row>| {
         let cells = rows.iter().flat_map(|row| &row.cells);
         (cells.clone().filter(is_only_link).count(), cells.count())
     };
-    let rows = tables.into_iter().max_by_key(score).unwrap_or_default();
-    let columns = 0..rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
-    let link_column = find_link_column(&rows, columns.clone(), scenario).map_err(error)?;
-    let others = columns.filter(|column| *column != link_column);
-
-    let is_header = |row: &Row| {
-        let has_name = others.clone().any(|column| row.has_word(column, &NAME_WORDS));
-        row.has_word(link_column, &LINK_WORDS) || has_name && !row.cell(link_column).is_empty()
-    };
-    let header = rows.iter().take_while(|row| !row.has_link(link_column)).position(is_header);
-    let is_name = |column: &usize| header.is_some_and(|header| rows[header].has_word(*column, &NAME_WORDS));
-    let has_names = others.clone().any(|column| is_name(&column));
-    let submissions = rows[header.map_or(0, |header| header + 1)..].iter().map(|row| {
-        let cells = others.clone().filter(|column| !has_names || is_name(column)).map(|column| row.cell(column));
-        let name = cells.filter(|cell| !cell.is_empty()).collect::<Vec<_>>().join(" ");
-        (
-            if name.is_empty() { format!("line {}", row.line) } else { name },
-            Source::Text(row.cell(link_column).to_owned()),
-        )
-    });
-    Ok(submissions.collect())
+    [b'|', b';', b',', b'\t'].map(|delimiter| parse(text, delimiter)).into_iter().max_by_key(score).unwrap_or_default()
 }
 
 fn parse(text: &str, delimiter: u8) -> Vec<Row> {
@@ -78,15 +126,20 @@ fn parse(text: &str, delimiter: u8) -> Vec<Row> {
 }
 
 /// Returns the column with the most links to the scenario, or else with the most links.
-fn find_link_column(rows: &[Row], columns: std::ops::Range<usize>, scenario: &str) -> Result<usize, String> {
+fn find_link_column(rows: &[Row], count: usize, scenario: &str) -> Result<usize, String> {
     let score = |column: usize| {
         let with_links = rows.iter().filter(|row| row.has_link(column));
         (with_links.clone().filter(|row| row.cell(column).contains(scenario)).count(), with_links.count())
     };
-    let best = columns.clone().map(score).max().filter(|(_, links)| *links > 0);
-    match columns.filter(|column| Some(score(*column)) == best).collect::<Vec<_>>()[..] {
+    let best = (0..count).map(score).max().filter(|(_, links)| *links > 0);
+    let columns: Vec<usize> = (0..count).filter(|column| Some(score(*column)) == best).collect();
+    match columns[..] {
         [] => Err("expected a table with a name and a Faultline link in each row, but no cell has a link".to_owned()),
-        [column] => Ok(column),
-        [first, second, ..] => Err(format!("columns {} and {} both have links; keep only one", first + 1, second + 1)),
+        [first, second, ..] if rows.iter().any(|row| row.has_link(first) && row.has_link(second)) => {
+            Err(format!("columns {} and {} both have links; keep only one", first + 1, second + 1))
+        }
+        [first, ..] => {
+            Ok(columns.iter().copied().find(|column| rows[0].is_heading(*column, &LINK_WORDS)).unwrap_or(first))
+        }
     }
 }

@@ -9,11 +9,14 @@ use serde::{Deserialize, Serialize};
 use crate::cli::destination::extension;
 use crate::cli::input;
 use crate::cli::output::{CliError, print_errors};
+use crate::cli::test::sources::is_script;
 
 use super::roster;
 
 /// Short enough for any file system, in UTF-8.
 const MAX_FILE_NAME_CHARS: usize = 60;
+/// A lone file with such a name is named after its folder.
+const GENERIC_NAMES: [&str; 3] = ["main", "index", "solution"];
 
 #[derive(Clone, Serialize, Deserialize)]
 pub enum Source {
@@ -23,8 +26,15 @@ pub enum Source {
     Path(OsString),
 }
 
+pub struct Student {
+    pub name: String,
+    pub email: Option<String>,
+    pub source: Source,
+}
+
 pub struct Submission {
     pub name: String,
+    pub email: Option<String>,
     /// The name in a form that is safe in a path, and that no other submission has.
     pub file_name: String,
     pub source: Source,
@@ -38,15 +48,17 @@ impl Submission {
             _ => with_names(arguments.iter().map(expand).collect::<Result<Vec<_>, _>>()?.concat()),
         };
         let mut seen = BTreeSet::new();
-        for name in named.iter().map(|(name, _)| name).filter(|name| !seen.insert(*name)).collect::<BTreeSet<_>>() {
+        let repeated = named.iter().filter(|student| !seen.insert((&student.name, &student.email)));
+        for name in repeated.map(|student| &student.name).collect::<BTreeSet<_>>() {
             print_errors([&format!(
                 "warning: \"{name}\" has several submissions; each gets a row, in the order given"
             )]);
         }
         let mut taken = BTreeSet::new();
-        let to_submission = |(name, source): (String, Source)| Submission {
+        let to_submission = |Student { name, email, source }| Submission {
             file_name: unique_file_name(&name, &mut taken),
             name,
+            email,
             source,
         };
         Ok(named.into_iter().map(to_submission).collect())
@@ -79,11 +91,19 @@ fn expand(argument: &OsString) -> Result<Vec<Source>, CliError> {
 }
 
 /// Names each path by the parts in which it differs from the others: `class/ana/main.js` and `class/ana.js` are `ana`.
-fn with_names(sources: Vec<Source>) -> Vec<(String, Source)> {
+fn with_names(sources: Vec<Source>) -> Vec<Student> {
     let parts_of = |source: &Source| {
         let Source::Path(path) = source else { return None };
         let path = std::path::absolute(path).unwrap_or(path.into());
-        let path = if path.is_dir() { path } else { path.with_extension("") };
+        let path = match path.is_dir() {
+            true => path,
+            false if is_script(&path) && extension(&path.to_string_lossy()) == "txt" => {
+                path.with_extension("").with_extension("")
+            }
+            false => path.with_extension(""),
+        };
+        let is_generic = path.file_name().is_some_and(|name| GENERIC_NAMES.iter().any(|generic| name == *generic));
+        let path = if is_generic && sources.len() == 1 { path.parent()?.to_owned() } else { path };
         Some(path.iter().map(|part| part.to_string_lossy().into_owned()).collect())
     };
     let mut paths: Vec<Option<VecDeque<String>>> = sources.iter().map(parts_of).collect();
@@ -100,7 +120,7 @@ fn with_names(sources: Vec<Source>) -> Vec<(String, Source)> {
     let names = (1..)
         .zip(paths)
         .map(|(number, parts)| parts.map_or(format!("link {number}"), |parts| Vec::from(parts).join("/")));
-    names.zip(sources).collect()
+    names.zip(sources).map(|(name, source)| Student { name, email: None, source }).collect()
 }
 
 fn unique_file_name(name: &str, taken: &mut BTreeSet<String>) -> String {

@@ -90,6 +90,9 @@ impl Job {
             Task::Write { seeds, executable: Some(name) } => {
                 exercise::grade_executable(document, &self.source.find_executable(name)?, *seeds, &self.replay_path)
             }
+            Task::Stages { first_seed, runs } => {
+                exercise::grade_stages(document, &self.source.read_code(document)?, (*first_seed, *runs), self.threads)
+            }
             Task::Write { seeds, executable: None } => {
                 let start = exercise::start_with(document, &self.source.read_code(document)?, *seeds)?;
                 send(&Report::Started(exercise::link_to_start(&start)), out)?;

@@ -9,13 +9,16 @@ use crate::scenario::{Code, Document, MAX_CODE_NODES, Problem};
 use crate::sim::{Choice, Micros};
 use crate::systems::maelstrom::{INIT_TIMEOUT, Workload, WorkloadConfig};
 
-use super::options::{LatencyDistribution, WorkloadOptions};
+use super::options::{LatencyDistribution, MAX_TXN_LENGTH, MAX_WRITES_PER_KEY, WorkloadOptions};
 
 pub const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 /// Leaves room for the services and the clients' node.
 const MAX_NODES: u32 = MAX_CODE_NODES - SERVICES.len() as u32 - 1;
 /// The time between the last possible timeout and the end of the run.
 const END_MARGIN: Micros = Micros::secs(1);
+/// Maelstrom's defaults.
+const TRANSACTION_KEYS: u32 = 10;
+const WRITES_PER_KEY: u32 = 16;
 
 impl WorkloadOptions {
     /// Returns a scenario without code, with some of the [`SERVICES`].
@@ -51,6 +54,7 @@ impl WorkloadOptions {
                 "group": "nodes",
                 "interval": to_json(&self.nemesis_interval),
                 "until": to_json(&self.time_limit),
+                "aims": self.aims(),
             },
         });
         Document::from_json(&document.to_string())
@@ -69,6 +73,9 @@ impl WorkloadOptions {
     }
 
     fn settings(&self) -> Json {
+        let has_transactions = self.workload.has_transactions();
+        let has_short_keys = has_transactions || self.workload == Workload::Kafka;
+        let writes_per_key = self.max_writes_per_key.or(has_short_keys.then_some(WRITES_PER_KEY));
         let settings = [
             ("workload", json!(word(self.workload))),
             ("rate", json!(self.rate)),
@@ -76,7 +83,10 @@ impl WorkloadOptions {
             ("concurrency", json!(self.client_count())),
             ("topology", json!(word(self.topology))),
             ("consistency_model", json!(self.consistency_model().map(word))),
-            ("key_count", json!(self.key_count)),
+            ("key_count", json!(self.key_count.or(has_transactions.then_some(TRANSACTION_KEYS)))),
+            ("repeats_values", json!(true)),
+            ("max_writes_per_key", json!(writes_per_key.map(|count| count.clamp(1, MAX_WRITES_PER_KEY)))),
+            ("max_txn_length", json!(self.max_txn_length.map(|length| length.clamp(1, MAX_TXN_LENGTH)))),
             ("availability", json!(self.availability)),
             ("max_messages_per_op", json!(self.max_messages_per_op)),
             ("max_median_latency", to_json(&self.max_median_latency)),
@@ -112,8 +122,9 @@ pub fn with_code(document: Document, code: &Code) -> Result<Rc<Document>, CliErr
     }
 }
 
-/// Removes a scenario's code and exercise, for a run of processes.
-pub fn without_code(document: Document) -> Rc<Document> {
+/// Removes a scenario's code and exercise, for a run of processes. Their faults are planned in advance, so none is aimed.
+pub fn without_code(mut document: Document) -> Rc<Document> {
+    document.nemesis.iter_mut().for_each(|nemesis| nemesis.aims = false);
     Rc::new(Document { code: None, exercise: None, ..document })
 }
 

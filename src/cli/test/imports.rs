@@ -30,6 +30,8 @@ fn tokenize(source: &str) -> Vec<Token<'_>> {
     let mut tokens = Vec::new();
     // For each open brace, whether it starts a template's substitution.
     let mut braces = Vec::new();
+    // For each open parenthesis, whether it starts the condition of a statement.
+    let mut conditions = Vec::new();
     let mut rest = source;
     while let Some(first) = rest.chars().next() {
         let tail = &rest[first.len_utf8()..];
@@ -54,6 +56,12 @@ fn tokenize(source: &str) -> Vec<Token<'_>> {
                 (Some(Token::Text(text)), next)
             }
             '/' if expects_expression(&tokens) => (Some(Token::Literal), after_regex(tail)),
+            '(' => {
+                conditions.push(matches!(tokens.last(), Some(Token::Word("if" | "while" | "for"))));
+                (Some(Token::Symbol(first)), tail)
+            }
+            // A statement follows, as after a semicolon.
+            ')' if conditions.pop() == Some(true) => (Some(Token::Symbol(';')), tail),
             _ => {
                 braces.extend((first == '{').then_some(false));
                 (Some(Token::Symbol(first)), tail)
@@ -109,8 +117,9 @@ mod tests {
         let source = r#"#!/usr/bin/env node
             import a, { b } from"./1"; import './2'; export * as c from /* é */ "./3";
             const d = require ( `./4` ), e = await import("./5", {}), f = `${{ g: require("./6") }.g}'`;
-            const h = i++ / 2, j = require("./7") / 2, k = /[/"]\/`/, l = require("./8");"#;
-        assert_eq!(specifiers(source), ["./1", "./2", "./3", "./4", "./5", "./6", "./7", "./8"]);
+            const h = i++ / 2, j = require("./7") / 2, k = /[/"]\/`/, l = require("./8");
+            if (f(k)) /`/.test(l); require("./9");"#;
+        assert_eq!(specifiers(source), ["./1", "./2", "./3", "./4", "./5", "./6", "./7", "./8", "./9"]);
     }
 
     #[test]

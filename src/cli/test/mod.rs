@@ -1,5 +1,6 @@
 //! `faultline test`: tests a user's program against a workload or an exercise. `docs/own-code.md` describes it.
 
+mod advice;
 pub(super) mod document;
 pub(super) mod failure;
 mod history;
@@ -24,7 +25,7 @@ use crate::timeline::Moment;
 
 use super::output::{CliError, Output, print_errors};
 use super::search::{RUN_LIMIT, Sharding};
-use super::{Exit, destination, input};
+use super::{Exit, destination, input, interrupt};
 use document::SERVICES;
 use live::Executable;
 use logs::LogOptions;
@@ -90,7 +91,8 @@ pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exi
     let (page_file, history_file) = (open(page_path)?, open(args.history.as_deref())?);
     print_errors(&args.workload.warnings());
 
-    let result = args.test(&subject)?;
+    let mut result = args.test(&subject)?;
+    result.advice = args.advise(&result);
     // The verdict follows the logs, so that it stays in view, and precedes the files, which take a replay each.
     args.logs.print(&result)?;
     let printed = match args.json {
@@ -100,6 +102,7 @@ pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exi
     let printed = printed.and_then(|()| out.flush());
     page_file.map_or(Ok(()), |file| page::write(&result, file))?;
     history_file.map_or(Ok(()), |file| history::write(&result, file))?;
+    interrupt::check()?;
     printed.map(|()| result.exit())
 }
 
@@ -137,6 +140,9 @@ impl Args {
             (Subject::Script(program), Some((document, settings))) => {
                 self.run(Moment { settings, ..Moment::start_of(&document::with_code(document, &program.code)?) })
             }
+            (Subject::Process(_), None) if self.workload.aims() => {
+                Err(CliError::new("--nemesis: hold, delay and load need --js"))
+            }
             (Subject::Process(executable), None) => {
                 let document = Rc::new(self.workload.to_document(&SERVICES)?);
                 self.run_live(executable, Moment { seed: live::random_seed(), ..Moment::start_of(&document) })
@@ -144,6 +150,22 @@ impl Args {
             (Subject::Process(executable), Some((document, settings))) => {
                 self.run_live(executable, Moment { settings, ..Moment::start_of(&document::without_code(document)) })
             }
+        }
+    }
+
+    /// Returns what the verdict does not cover.
+    fn advise(&self, result: &TestResult) -> Option<String> {
+        let runs = result.runs.len() as u32;
+        match (&result.failure, result.exit(), &self.scenario) {
+            (Some(failure), _, None) => self.workload.describe_strictness(failure.violation()),
+            (None, Exit::Success, None) => self.workload.describe_untried(runs, self.js.is_some()),
+            (None, Exit::Success, Some(_)) if self.js.is_some() => {
+                Some(format!("Not tried: other seeds. To try harder, add --runs {}.", runs.saturating_mul(10)))
+            }
+            (None, Exit::Success, Some(_)) => Some(
+                "Not tried: other seeds, and aimed faults, which need --js. To try harder, raise --runs.".to_owned(),
+            ),
+            _ => None,
         }
     }
 
@@ -167,6 +189,6 @@ impl Args {
 
     fn run(&self, start: Moment) -> Result<TestResult, CliError> {
         let runs = self.runs.or(start.document.exercise.as_ref().map(|exercise| exercise.seeds)).unwrap_or(1);
-        runner::run(Moment { seed: self.seed.unwrap_or(start.seed), ..start }, runs, &self.sharding)
+        runner::run(Moment { seed: self.seed.unwrap_or(start.seed), ..start }, runs, &self.sharding, !self.json)
     }
 }

@@ -9,9 +9,11 @@ use clap::{ValueEnum, value_parser};
 use crate::cli::output::print_errors;
 use crate::scenario::NemesisFault;
 use crate::sim::{Choice, Micros};
-use crate::systems::maelstrom::{ConsistencyModel, Topology, Workload};
+use crate::systems::maelstrom::{ConsistencyModel, MAX_TRANSACTION_LEN, Topology, Workload};
 
 const DEFAULT_NODE_COUNT: u32 = 5;
+pub const MAX_TXN_LENGTH: u32 = MAX_TRANSACTION_LEN as u32;
+pub const MAX_WRITES_PER_KEY: u32 = 1_000;
 
 #[derive(clap::Args)]
 #[command(next_help_heading = "Workload")]
@@ -25,11 +27,14 @@ pub struct WorkloadOptions {
     /// A list of nodes, in place of --node-count. Only their number is used
     #[arg(long, short, alias = "node", value_name = "NAMES", value_delimiter = ',')]
     nodes: Vec<String>,
+    /// A file with one node per line. Only their number is used
+    #[arg(long, value_name = "FILE", value_parser = count_lines)]
+    nodes_file: Option<u32>,
     /// How long the clients send requests
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = parse_seconds)]
     pub time_limit: Micros,
     /// Mean number of requests per second, over all clients
-    #[arg(long, value_name = "N", default_value = "5", value_parser = parse_positive)]
+    #[arg(long, value_name = "N", default_value = "5", value_parser = parse_rate)]
     pub rate: f64,
     /// Number of clients. 2n means 2 per node
     #[arg(long, value_name = "N", default_value = "1n", value_parser = parse_concurrency)]
@@ -43,20 +48,23 @@ pub struct WorkloadOptions {
     /// The neighbors that the broadcast workload suggests: grid, line, total, tree2 (or tree), tree3 or tree4
     #[arg(long, value_name = "NAME", default_value = "grid", value_parser = parse_topology)]
     pub topology: Topology,
-    /// The faults to inject, separated by commas: partition, kill, pause
+    /// The faults to inject, separated by commas: partition, kill, pause; with --js also hold, delay and load, which imply --aim
     #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = parse_choice::<NemesisFault>)]
     pub nemesis: Vec<NemesisFault>,
     /// Mean length of a fault, and of the gap before the next. It is shortened if fewer than 2 faults would fit
     #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = parse_seconds)]
     pub nemesis_interval: Micros,
+    /// Time the faults of 7 in 8 seeds by what the nodes do. --nemesis-interval should then exceed their timeouts
+    #[arg(long, conflicts_with = "bin")]
+    aim: bool,
     /// The share of requests that must succeed: total, or a number from 0 to 1
     #[arg(long, value_name = "SHARE", value_parser = parse_availability)]
     pub availability: Option<f64>,
     /// The isolation levels that transactions must have, separated by commas, such as read-committed
     #[arg(long, value_name = "MODELS", default_value = "strict-serializable", value_delimiter = ',')]
-    #[arg(value_parser = parse_choice::<ConsistencyModel>)]
+    #[arg(value_parser = parse_model)]
     consistency_models: Vec<ConsistencyModel>,
-    /// Number of keys in use at a time
+    /// Number of keys in use at a time [default: 10 for transactions, or else 4]
     #[arg(long, value_name = "N")]
     pub key_count: Option<u32>,
     /// Fail if the nodes and services send more messages per operation
@@ -68,10 +76,15 @@ pub struct WorkloadOptions {
     /// For broadcast and g-set: fail if any value's stable latency is higher
     #[arg(long, value_name = "MS", value_parser = parse_latency_limit)]
     pub max_latency: Option<Micros>,
+    /// The most reads and writes in a transaction, up to 4 [default: 4]
+    #[arg(long, value_name = "N")]
+    pub max_txn_length: Option<u32>,
+    /// The writes after which a key is replaced [default: 16 for transactions and kafka, or else 32]
+    #[arg(long, value_name = "N")]
+    pub max_writes_per_key: Option<u32>,
+    /// Maelstrom never uses SSH either.
     #[arg(long, hide = true)]
-    max_txn_length: Option<u32>,
-    #[arg(long, hide = true)]
-    max_writes_per_key: Option<u32>,
+    no_ssh: bool,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -89,7 +102,14 @@ enum Concurrency {
 
 impl WorkloadOptions {
     pub fn node_count(&self) -> u32 {
-        self.node_count.unwrap_or(if self.nodes.is_empty() { DEFAULT_NODE_COUNT } else { self.nodes.len() as u32 })
+        let listed = self.nodes.len() as u32 + self.nodes_file.unwrap_or(0);
+        self.node_count.unwrap_or(if listed == 0 { DEFAULT_NODE_COUNT } else { listed })
+    }
+
+    pub fn aims(&self) -> bool {
+        let needs_aim =
+            |fault: &NemesisFault| matches!(fault, NemesisFault::Hold | NemesisFault::Delay | NemesisFault::Load);
+        self.aim || self.nemesis.iter().any(needs_aim)
     }
 
     pub fn client_count(&self) -> u32 {
@@ -101,16 +121,17 @@ impl WorkloadOptions {
 
     /// Returns the strongest of the models, which forbids everything that the others do.
     pub fn consistency_model(&self) -> Option<ConsistencyModel> {
-        self.consistency_models.iter().copied().max_by_key(|model| model.index())
+        self.consistency_models.iter().copied().max_by_key(|model| model.strength())
     }
 
-    /// Names the options that were given and have no effect.
+    /// Names the options whose values are beyond a limit.
     pub fn warnings(&self) -> Vec<String> {
-        let ignored = [("--max-txn-length", self.max_txn_length), ("--max-writes-per-key", self.max_writes_per_key)];
-        let given = ignored.into_iter().filter(|(_, value)| value.is_some());
-        given
-            .map(|(flag, _)| format!("warning: {flag} is accepted for Maelstrom's command lines, but has no effect"))
-            .collect()
+        let limits = [
+            ("--max-txn-length", self.max_txn_length, MAX_TXN_LENGTH),
+            ("--max-writes-per-key", self.max_writes_per_key, MAX_WRITES_PER_KEY),
+        ];
+        let exceeded = limits.into_iter().filter(|(_, value, limit)| *value > Some(*limit));
+        exceeded.map(|(flag, _, limit)| format!("warning: {flag} is limited to {limit}")).collect()
     }
 }
 
@@ -145,6 +166,23 @@ fn parse_choice<T: Choice>(text: &str) -> Result<T, String> {
 
 fn parse_topology(text: &str) -> Result<Topology, String> {
     parse_choice(if text == "tree" { "tree2" } else { text })
+}
+
+/// Also accepts Elle's other names.
+fn parse_model(text: &str) -> Result<ConsistencyModel, String> {
+    parse_choice(match text.trim() {
+        "strong-serializable" | "strict-1SR" | "PL-SS" => "strict-serializable",
+        other => other,
+    })
+}
+
+fn count_lines(path: &str) -> Result<u32, String> {
+    let text = crate::cli::input::read(path).map_err(|problem| problem.to_string())?;
+    Ok(text.lines().filter(|line| !line.trim().is_empty()).count() as u32)
+}
+
+fn parse_rate(text: &str) -> Result<f64, &'static str> {
+    text.parse().ok().filter(|rate: &f64| rate.is_finite() && *rate >= 0.0).ok_or("expected a number from 0")
 }
 
 pub fn parse_positive(text: &str) -> Result<f64, &'static str> {

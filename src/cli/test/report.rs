@@ -11,7 +11,7 @@ use crate::cli::search::counterexample_as_json;
 use crate::model::Violation;
 use crate::scenario::{Run, SimAction};
 use crate::sim::{DropReason, RecordId, format_time};
-use crate::systems::maelstrom::{Statistics, statistics};
+use crate::systems::maelstrom::{Statistics, statistics, warnings};
 use crate::timeline::{FaultSearch, Moment};
 
 use super::failure::Failure;
@@ -33,12 +33,20 @@ pub struct RunSummary {
     pub last_record: RecordId,
     /// For processes: the longest time for which the runner was behind.
     pub max_lag: Duration,
+    /// Sentences on the program's output, and on checks that had nothing to examine.
+    pub warnings: Vec<String>,
 }
 
 impl RunSummary {
     /// Summarizes a concluded run of `moment`.
     pub fn new(run: &Run, moment: &Moment) -> RunSummary {
-        let is_outage = |action: &SimAction| matches!(action, SimAction::Kill { .. } | SimAction::Pause { .. });
+        let is_outage = |action: &SimAction| {
+            matches!(action, SimAction::Kill { .. } | SimAction::Pause { .. } | SimAction::Hold { .. })
+        };
+        let omissions = run
+            .checks()
+            .filter(|_| run.violations().is_empty())
+            .filter_map(|(name, _)| Some(format!("{name} was not checked, because {}.", run.check(name)?.omission()?)));
         RunSummary {
             seed: moment.seed,
             inconclusive: run.why_inconclusive(),
@@ -48,6 +56,7 @@ impl RunSummary {
             statistics: statistics(&run.world),
             last_record: run.world.last_record(),
             max_lag: Duration::ZERO,
+            warnings: warnings(&run.world).into_iter().chain(omissions).collect(),
         }
     }
 }
@@ -62,6 +71,8 @@ pub struct TestResult {
     pub failure: Option<Failure>,
     /// For processes: the recording of [`TestResult::shown_run`].
     pub recording: Option<Recording>,
+    /// What a pass has not tried, or how the violated rule is stricter than Maelstrom's.
+    pub advice: Option<String>,
 }
 
 impl TestResult {
@@ -146,6 +157,7 @@ impl TestResult {
                 "{unknown} of {operations} requests timed out or got an indefinite error, without any fault. --availability total makes that a failure."
             ));
         }
+        caveats.extend(run.warnings.iter().cloned());
         if run.max_lag > MAX_HARMLESS_LAG {
             caveats.push(format!(
                 "The runner was up to {:.1} s behind, so the machine or a flood of messages may have caused timeouts and latency.",
@@ -166,7 +178,7 @@ impl TestResult {
             (Some(recording), ..) => return recording.replay(observer),
             (None, Some(failure), _) => failure.counterexample.moment.clone(),
             (None, None, Some(run)) => {
-                FaultSearch::over_seeds(&Moment { seed: run.seed, ..self.start.clone() }, 1)?.current_run()
+                FaultSearch::over_seeds(&Moment { seed: run.seed, ..self.start.clone() }, 1)?.planned_run()
             }
             (None, None, None) => return Ok(()),
         };
@@ -189,6 +201,7 @@ impl TestResult {
             "verdict": self.verdict(),
             "reason": self.reason(),
             "caveats": self.caveats(),
+            "advice": self.advice,
             "real_time": self.recording.is_some(),
             "statistics": self.shown_run().map(|run| &run.statistics),
             "violation": self.failure.as_ref().map(|failure| failure_as_json(failure, page)),

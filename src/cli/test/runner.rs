@@ -1,11 +1,13 @@
 //! Runs a scenario on many seeds in parallel, and shrinks the first failure, with the same result as the page's check.
+#![expect(clippy::disallowed_types, reason = "shrinking has a limit on real time")]
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
-use crate::cli::output::CliError;
+use crate::cli::output::{CliError, print_errors};
 use crate::cli::search::Sharding;
+use crate::model::Violation;
 use crate::scenario::Run;
 use crate::timeline::{FaultSearch, Moment};
 
@@ -13,8 +15,13 @@ use super::failure::Failure;
 use super::report::{RunSummary, TestResult};
 
 const SPINNER_INTERVAL: Duration = Duration::from_millis(100);
+/// In an exercise, shrinking stops this long after the start, but gets a minimum. Only a slow program reaches this limit.
+const TIME_TO_VERDICT: Duration = Duration::from_secs(25);
+const MIN_SHRINK_TIME: Duration = Duration::from_secs(4);
 
-pub fn run(start: Moment, runs: u32, sharding: &Sharding) -> Result<TestResult, CliError> {
+/// With `announces`, a violation is printed to standard error before its faults are shrunk.
+pub fn run(start: Moment, runs: u32, sharding: &Sharding, announces: bool) -> Result<TestResult, CliError> {
+    let started = Instant::now();
     require_checks(&Run::new(start.document.clone(), start.seed)?)?;
     let mut search = FaultSearch::over_seeds(&start, runs)?;
     let indices = sharding.indices(runs);
@@ -37,7 +44,18 @@ pub fn run(start: Moment, runs: u32, sharding: &Sharding) -> Result<TestResult, 
     if let Some(index) = indices.get(summaries.len()) {
         progress.set_style(style("{spinner} Found a violation. Shrinking its faults…"));
         progress.enable_steady_tick(SPINNER_INTERVAL);
-        match search.shrink(*index) {
+        let mut is_pending = announces && start.document.nemesis.iter().any(|nemesis| !nemesis.faults.is_empty());
+        let deadline =
+            start.document.exercise.as_ref().map(|_| (started + TIME_TO_VERDICT).max(Instant::now() + MIN_SHRINK_TIME));
+        let goes_on = |violation: &Violation| {
+            if std::mem::take(&mut is_pending) {
+                let line =
+                    format!("Run {} violates {}: {} Shrinking its faults…", index + 1, violation.check, violation.told);
+                progress.suspend(|| print_errors([&line]));
+            }
+            deadline.is_none_or(|deadline| Instant::now() < deadline)
+        };
+        match search.shrink(*index, goes_on) {
             Some(counterexample) => failure = Some(Failure::replay(counterexample)?),
             None => summaries.push(RunSummary {
                 seed: start.seed.wrapping_add(u64::from(*index)),
@@ -46,7 +64,7 @@ pub fn run(start: Moment, runs: u32, sharding: &Sharding) -> Result<TestResult, 
             }),
         }
     }
-    Ok(TestResult { start, shard: sharding.label(), runs: summaries, failure, recording: None })
+    Ok(TestResult { start, shard: sharding.label(), runs: summaries, failure, recording: None, advice: None })
 }
 
 pub fn require_checks(run: &Run) -> Result<(), CliError> {

@@ -1,7 +1,7 @@
 //! Reads a JavaScript program from disk. Only the files that it imports are read, because they all travel in a link.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use crate::cli::input;
 use crate::cli::output::CliError;
@@ -16,6 +16,7 @@ const OMITTED_ENDINGS: [&str; 11] =
 const OTHER_LANGUAGES: [&str; 5] = ["py", "go", "rs", "rb", "java"];
 /// The main file of a folder whose package.json names none.
 const MAIN_FILES: [&str; 2] = ["main", "index"];
+const TEST_WORDS: [&str; 4] = ["test", "tests", "spec", "config"];
 
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
@@ -26,7 +27,7 @@ pub enum SourceError {
     #[error("{0}: expected a JavaScript file, or a folder with main.js, index.js or a package.json with \"main\"")]
     NoMain(PathBuf),
     #[error(
-        "{0}: TypeScript must be bundled first: esbuild FILE --bundle --platform=node --external:faultline/node --outfile=main.js"
+        "{0}: TypeScript must be bundled first: esbuild FILE --bundle --platform=node --external:faultline/node --outfile=main.js (with --format=esm for top-level await)"
     )]
     TypeScript(PathBuf),
     #[error("{0}: this is not JavaScript. Other languages run with --bin")]
@@ -80,7 +81,7 @@ impl Program {
             }
             let text = input::read(&file).map_err(|problem| SourceError::Invalid(file.clone(), problem))?;
             for (imported, top) in imports::specifiers(&text).into_iter().filter_map(|name| resolve(&file, name)) {
-                pending.push(imported);
+                pending.extend(imported);
                 if root.starts_with(&top) {
                     root = top;
                 }
@@ -107,16 +108,50 @@ pub fn find_main(path: &Path) -> Result<PathBuf, SourceError> {
     if found.is_file() {
         return Ok(found);
     }
-    let manifest = Some(found.join("package.json")).filter(|file| file.is_file());
-    let manifest: Option<serde_json::Value> =
-        manifest.and_then(|file| serde_json::from_str(&input::read(file).ok()?).ok());
-    let declared = manifest.as_ref().and_then(|manifest| manifest["main"].as_str());
-    let main = declared.into_iter().chain(MAIN_FILES).find_map(|name| complete(&found.join(name)));
+    let named = || MAIN_FILES.iter().find_map(|name| complete(&found.join(name)));
+    let main = declared_main(&found).or_else(named).or_else(|| guess_main(&found));
     canonical(&main.ok_or_else(|| SourceError::NoMain(path.to_owned()))?)
 }
 
-/// Returns the file that a relative specifier names, and the highest folder on the way there.
-fn resolve(importer: &Path, specifier: &str) -> Option<(PathBuf, PathBuf)> {
+/// Returns the file that a folder's package.json names as `main`.
+fn declared_main(folder: &Path) -> Option<PathBuf> {
+    let manifest = Some(folder.join("package.json")).filter(|file| file.is_file())?;
+    let manifest: serde_json::Value = serde_json::from_str(&input::read(manifest).ok()?).ok()?;
+    complete(&folder.join(manifest["main"].as_str()?))
+}
+
+/// Returns the only script of a folder that is neither a test nor imported by another, as the page's import does.
+fn guess_main(folder: &Path) -> Option<PathBuf> {
+    let is_test = |path: &Path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+        name.split(|c: char| !c.is_alphanumeric()).any(|word| TEST_WORDS.contains(&word))
+    };
+    let paths = folder.read_dir().ok()?.flatten().map(|entry| entry.path());
+    let mut scripts: Vec<PathBuf> =
+        paths.filter(|path| is_script(path) && !path.is_symlink() && !is_test(path)).collect();
+    let mut imported = Vec::new();
+    for script in &scripts {
+        let text = input::read(script).ok()?;
+        imported.extend(
+            imports::specifiers(&text)
+                .into_iter()
+                .filter_map(|name| resolve(script, name))
+                .flat_map(|(files, _)| files),
+        );
+    }
+    scripts.retain(|script| !imported.contains(script));
+    scripts.pop().filter(|_| scripts.is_empty())
+}
+
+/// Returns whether a file is JavaScript. Mail programs and some editors add `.txt` to its name.
+pub fn is_script(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    !name.starts_with('.')
+        && [".js", ".mjs", ".cjs"].iter().any(|ending| name.trim_end_matches(".txt").ends_with(ending))
+}
+
+/// Returns the files that a relative specifier needs, and the highest folder on the way there.
+fn resolve(importer: &Path, specifier: &str) -> Option<(Vec<PathBuf>, PathBuf)> {
     if !matches!(specifier.split('/').next(), Some("." | "..")) || specifier.contains(['\\', ':']) {
         return None;
     }
@@ -132,10 +167,14 @@ fn resolve(importer: &Path, specifier: &str) -> Option<(PathBuf, PathBuf)> {
             top.clone_from(&path);
         }
     }
-    if matches!(specifier.rsplit('/').next(), Some("" | "." | "..")) {
-        path.push("index");
+    let is_folder = matches!(specifier.rsplit('/').next(), Some("" | "." | ".."));
+    let found = complete(&if is_folder { path.join("index") } else { path.clone() });
+    // A file of that name precedes the folder's `main`, which precedes its index.
+    let is_file = found.as_ref().is_some_and(|file| file.parent() != Some(&path));
+    match declared_main(&path).filter(|main| !is_file && !main.components().any(|part| part == Component::ParentDir)) {
+        Some(main) => Some((vec![path.join("package.json"), main.components().collect()], top)),
+        None => Some((vec![found?], top)),
     }
-    Some((complete(&path)?, top))
 }
 
 fn complete(path: &Path) -> Option<PathBuf> {

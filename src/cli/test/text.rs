@@ -9,6 +9,8 @@ use super::report::TestResult;
 
 /// A longer list is printed without its middle.
 const MAX_PRINTED_LINES: usize = 24;
+/// A longer link would push the explanation off the screen, so it is printed only on request.
+const MAX_PRINTED_LINK_BYTES: usize = 2_000;
 pub const REAL_TIME_NOTE: &str = "This run used real time: it can be replayed, but not repeated from its seed.";
 
 impl TestResult {
@@ -16,6 +18,7 @@ impl TestResult {
     pub fn print(&self, app_url: Option<&str>, replay_path: Option<&str>, out: &mut Output) -> Result<(), CliError> {
         out.line(format_args!("{}\n\n{}", self.start.document.title, self.headline()))?;
         self.caveats().iter().try_for_each(|caveat| out.line(caveat))?;
+        self.advice.iter().try_for_each(|advice| out.line(advice))?;
         if let Some(failure) = &self.failure {
             out.line(format_args!("\n{}", failure.explain()))?;
         }
@@ -78,6 +81,12 @@ impl Failure {
             return out
                 .line(format_args!("\nThe program is too large for a link. Repeat this run with --seed {seed}."));
         };
+        if app_url.is_none() && fragment.len() > MAX_PRINTED_LINK_BYTES {
+            let seed = self.summary.seed;
+            return out.line(format_args!(
+                "\nRepeat this run with --seed {seed} --runs 1. -o run.html saves a replay, and --page URL prints a link to the simulator."
+            ));
+        }
         let place = if app_url.is_some() { "in a browser" } else { "after the # of the simulator's URL" };
         out.line(format_args!(
             "\nReplay it with faultline run LINK, or open it {place}. The link contains your code."

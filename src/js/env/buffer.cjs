@@ -1,4 +1,4 @@
-// The common parts of Buffer, TextEncoder and TextDecoder.
+// The common parts of Buffer, StringDecoder, TextEncoder and TextDecoder.
 
 const { unsupported } = require("./unsupported.cjs");
 
@@ -60,7 +60,8 @@ class Buffer extends Uint8Array {
     return new Buffer(typeof value === "string" ? encoding(encodingOrOffset).encode(value) : (value.data ?? value));
   }
 
-  static alloc = (size = 0, byte = 0) => new Buffer(size).fill(byte);
+  /** @type {(size?: number, value?: any, name?: string) => Buffer} */
+  static alloc = (size = 0, value = 0, name = undefined) => new Buffer(size).fill(value, 0, size, name);
   static allocUnsafe = Buffer.alloc;
   /** @param {unknown} value */
   static isBuffer = (value) => value instanceof Buffer;
@@ -68,14 +69,24 @@ class Buffer extends Uint8Array {
   static byteLength = (value, name) => Buffer.from(value, name).length;
 
   /** @param {Uint8Array[]} parts */
-  static concat(parts) {
-    const whole = new Buffer(parts.reduce((sum, part) => sum + part.length, 0));
+  static concat(parts, length = parts.reduce((sum, part) => sum + part.length, 0)) {
+    const whole = new Buffer(length);
     let offset = 0;
     for (const part of parts) {
-      whole.set(part, offset);
+      if (offset < length) whole.set(part.subarray(0, length - offset), offset);
       offset += part.length;
     }
     return whole;
+  }
+
+  /** The encoding may also take the place of the start or the end. @param {any} value @param {any[]} rest @returns {this} */
+  fill(value, ...rest) {
+    const name = rest.find((argument) => typeof argument === "string");
+    const [start = 0, end = this.length] = rest.filter((argument) => typeof argument === "number");
+    if (typeof value === "number") return super.fill(value, start, end);
+    const pattern = Buffer.from(value, name);
+    for (let index = start; index < end; index++) this[index] = pattern[(index - start) % pattern.length];
+    return this;
   }
 
   toString(name = "utf8", start = 0, end = this.length) {
@@ -95,6 +106,12 @@ class Buffer extends Uint8Array {
     return typeof value === "number" ? super.indexOf(value, start) : toLatin1(this).indexOf(toLatin1(Buffer.from(value)), start);
   }
 
+  /** @param {number | string | Uint8Array} value @returns {number} */
+  lastIndexOf(value, start = this.length) {
+    if (typeof value === "number") return super.lastIndexOf(value, start);
+    return toLatin1(this).lastIndexOf(toLatin1(Buffer.from(value)), start < 0 ? this.length + start : start);
+  }
+
   /** @param {number | string | Uint8Array} value */
   includes(value, start = 0) {
     return this.indexOf(value, start) >= 0;
@@ -111,12 +128,17 @@ function addAccessors(prototype, type, order) {
   /** @param {Buffer} bytes @returns {any} */
   const view = (bytes) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const viewType = type.replace("UI", "Ui");
+  const bits = BigInt(type.replace(/\D+/, ""));
+  const min = type.includes("UInt") ? 0n : -(1n << (bits - 1n));
   prototype[`read${type}${order}`] = function (offset = 0) {
     return view(this)[`get${viewType}`](offset, order === "LE");
   };
   prototype[`write${type}${order}`] = function (value = 0, offset = 0) {
+    if (value < min || value >= min + (1n << bits)) {
+      throw Object.assign(new RangeError(`The value of "value" is out of range. Received ${value}`), { code: "ERR_OUT_OF_RANGE" });
+    }
     view(this)[`set${viewType}`](offset, value, order === "LE");
-    return offset + Number(type.replace(/\D+/, "")) / 8;
+    return offset + Number(bits) / 8;
   };
 }
 
@@ -145,4 +167,21 @@ class TextDecoder {
   }
 }
 
-module.exports = { Buffer, TextEncoder, TextDecoder };
+class StringDecoder {
+  #decoder;
+
+  constructor(name = "utf8") {
+    this.#decoder = new TextDecoder(name);
+  }
+
+  /** @param {string | Uint8Array} chunk */
+  write(chunk) {
+    return typeof chunk === "string" ? chunk : this.#decoder.decode(Buffer.from(chunk), { stream: true });
+  }
+
+  end(chunk = "") {
+    return this.write(chunk) + this.#decoder.decode();
+  }
+}
+
+module.exports = { Buffer, StringDecoder, TextEncoder, TextDecoder };

@@ -52,6 +52,7 @@ const BUILTINS = {
   process: () => process,
   readline: () => require("./readline.cjs"),
   "readline/promises": () => require("./readline.cjs").promises,
+  string_decoder: () => ({ StringDecoder: require("./buffer.cjs").StringDecoder }),
   timers: () => ({ ...timers, promises }),
   "timers/promises": () => promises,
   tty: () => ({ isatty: () => false }),

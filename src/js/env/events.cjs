@@ -13,8 +13,13 @@ const table = (emitter) => (emitter[LISTENERS] ??= Object.create(null));
 /** @param {EventEmitter} emitter @param {Name} name @param {Listener} listener */
 function onlyOnce(emitter, name, listener) {
   checkCallback(listener);
-  /** @type {Listener} */
-  const wrapper = (...args) => listener.apply(emitter.off(name, wrapper), args);
+  let hasRun = false;
+  /** @type {Listener} An earlier listener may emit the same event again. */
+  const wrapper = (...args) => {
+    if (hasRun) return;
+    hasRun = true;
+    return listener.apply(emitter.off(name, wrapper), args);
+  };
   return Object.assign(wrapper, { listener });
 }
 

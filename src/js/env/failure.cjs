@@ -1,11 +1,14 @@
 // Explains an error that the program did not catch.
 
+const { explainChunks } = require("./chunks.cjs");
 const { inspect } = require("./inspect.cjs");
 const { compileErrors } = require("./modules.cjs");
 const { stop } = require("./output.cjs");
 const { process } = require("./process.cjs");
 const { locateError } = require("./stack.cjs");
 const { explainUnsupported } = require("./unsupported.cjs");
+
+const MISSING_AWAIT = ". Is an await missing? A call that nothing awaits needs .catch(…).";
 
 /** @param {unknown} error */
 function reportException(error, prefix = "") {
@@ -37,7 +40,8 @@ function classify(error, prefix) {
     if (unsupported) return ["unsupported-api", unsupported];
     if (compileErrors.has(error) && error.message.endsWith(": ''"))
       return ["syntax-error", "SyntaxError: the file ends too early. Look for a missing bracket."];
-    return compileErrors.has(error) ? ["syntax-error", `${error}`] : ["uncaught-exception", `${prefix}${error}`];
+    const advice = prefix && error.name === "node.Error" ? MISSING_AWAIT : explainChunks(error);
+    return compileErrors.has(error) ? ["syntax-error", `${error}`] : ["uncaught-exception", `${prefix}${error}${advice}`];
   } catch {
     return ["uncaught-exception", "it threw a value that cannot be printed."];
   }

@@ -94,6 +94,12 @@ const node = {
     simulator?.show(getState);
   },
 
+  /** Passes a fact about the node's state to an exercise's checks. @param {{ type: string }} fact */
+  report(fact) {
+    if (typeof fact?.type !== "string") throw new TypeError('node.report needs an object with a type, as in { type: "leader", term }');
+    process.stderr.write(`report ${JSON.stringify(fact)}\n`);
+  },
+
   disk: {
     /** @param {string} key */
     get(key) {

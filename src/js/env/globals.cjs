@@ -27,6 +27,8 @@ Object.assign(globalThis, timers, { global: globalThis, process, performance });
 Math.random = random;
 for (const name of INEXACT_MATH.split(" ")) defineLazily(Math, name, () => require("./math.cjs")[name]);
 
+defineLazily(String.prototype, "localeCompare", () => require("./collate.cjs").localeCompare);
+
 const NativeDate = Date;
 defineLazily(globalThis, "Date", () => require("./date.cjs").virtualize(NativeDate));
 defineLazily(globalThis, "console", () => require("./console.cjs"));

@@ -39,10 +39,21 @@ Object.defineProperty(globalThis, Symbol.for("faultline.modules"), { value: brid
 function resolve(base, specifier) {
   if (!/^(\.\.?(\/|$)|\/|file:)/.test(specifier)) return resolveBuiltin(specifier);
   const target = path.resolve(base, "..", specifier.replace(/^file:/, ""));
-  const candidates = [...SUFFIXES.map((suffix) => target + suffix), target.replace(/js$/, "ts")];
+  const complete = (/** @type {string} */ stem) => SUFFIXES.map((suffix) => stem + suffix);
+  // A file of that name precedes the folder's `main`, which precedes its index.
+  const asFile = complete(target).filter((candidate) => !candidate.startsWith(`${target}/`));
+  const declared = declaredMain(target);
+  const candidates = [...asFile, ...(declared ? complete(declared) : []), ...complete(target), target.replace(/js$/, "ts")];
   const name = candidates.map((candidate) => candidate.replace(/^\/+/, "")).find((candidate) => files.has(candidate));
   if (!name) throw Object.assign(new Error(`Cannot find module '${specifier}'`), { code: "MODULE_NOT_FOUND" });
   return name;
+}
+
+/** Returns the path that a folder's package.json names as `main`. @param {string} folder */
+function declaredMain(folder) {
+  const manifest = `${folder}/package.json`.replace(/^\/+/, "");
+  const declared = files.has(manifest) && load(manifest)?.main;
+  return typeof declared === "string" ? path.resolve(folder, declared) : undefined;
 }
 
 /** @param {string} specifier */
@@ -210,8 +221,10 @@ function runMain() {
   }
   main = resolve("", `./${first}`);
   process.argv.push(`/${main}`);
-  if (compile(main)) load(main);
-  else runEsModule(main).catch((error) => nextTick(require("./failure.cjs").reportException, error));
+  if (compile(main)) return void load(main);
+  runEsModule(main).catch((error) => nextTick(require("./failure.cjs").reportException, error));
+  // Node.js evaluates an ES module in a promise job, so its other jobs precede the ticks.
+  host.runJobs();
 }
 
 module.exports = { compileErrors, createRequire, runMain };

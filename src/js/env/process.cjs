@@ -53,7 +53,7 @@ function deliver() {
     if (!wantsData && lineReaders.length === 0) return void stdin.emit("readable");
     const line = /** @type {string} */ (unread.length === 1 ? unread.pop() : unread.shift());
     for (let index = 0; index < lineReaders.length; index++) lineReaders[index](line);
-    if (wantsData) stdin.emit("data", toChunk(line + "\n"));
+    if (wantsData) require("./chunks.cjs").emitChunks(line + "\n", (chunk) => stdin.emit("data", toChunk(chunk)));
   }
 }
 

@@ -1,7 +1,7 @@
 // Errors that name what a program needs and the simulator lacks.
 
 const BUNDLE_ADVICE =
-  "Bundle the program first: npx esbuild MAIN --bundle --platform=node --external:faultline/node --outfile=bundle.js";
+  "Bundle the program first: npx esbuild MAIN --bundle --platform=node --external:faultline/node --outfile=bundle.js (with --format=esm for top-level await)";
 /** These stay undefined, so that a program can test for them with `typeof`. */
 const MISSING_GLOBAL =
   /^(Deno|Bun|fetch|XMLHttpRequest|WebSocket|WebAssembly|Worker|MessageChannel|BroadcastChannel|WeakRef|FinalizationRegistry|Atomics|SharedArrayBuffer|Intl|URL|URLSearchParams|Blob|Event|EventTarget|AbortController|AbortSignal|\w+Stream|window|document|navigator|localStorage) is not defined$/;

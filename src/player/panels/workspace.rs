@@ -110,7 +110,16 @@ pub(crate) fn assignment_json(player: &Player) -> String {
 
 fn goals(run: &Run, is_over: bool) -> Vec<Row> {
     let goal = |(rule, verdict): (&CheckRule, Verdict)| {
+        let check = run.check(rule.name());
+        let omission = check.and_then(|check| check.omission());
         let kind = match verdict {
+            Verdict::Holds if omission.is_some() => {
+                if is_over {
+                    "unused"
+                } else {
+                    "pending"
+                }
+            }
             Verdict::Holds if !is_over && run.was_triggered(rule.name()) == Some(false) => "pending",
             Verdict::Holds => "holds",
             Verdict::Violated => "violated",
@@ -119,7 +128,11 @@ fn goals(run: &Run, is_over: bool) -> Vec<Row> {
         };
         let violation = run.violations().iter().find(|violation| *violation.check == *rule.name());
         let note = violation.map(|violation| &*violation.told).or(verdict.reason().filter(|_| !verdict.is_pending()));
-        Row::new(kind, rule.brief(), note.unwrap_or(&rule.description()))
+        let label = match check.and_then(|check| check.limit(&run.world)) {
+            Some(limit) => format!("{} ({limit})", translated(rule.brief())),
+            None => rule.brief().to_owned(),
+        };
+        Row::new(kind, &label, note.or(omission.filter(|_| is_over)).unwrap_or(&rule.description()))
     };
     run.verdicts().map(goal).collect()
 }
@@ -176,7 +189,7 @@ fn evidence_row(Evidence { sent, is_lost, .. }: &Evidence, world: &World) -> Opt
 fn check_row(check: &CheckState) -> Row {
     let (kind, text) = match check {
         CheckState::Idle => ("idle", ""),
-        CheckState::Running(check) => (if check.is_shrinking() { "shrinking" } else { "running" }, ""),
+        CheckState::Running(check) => check.shrinking().map_or(("running", ""), |found| ("shrinking", &*found.told)),
         CheckState::Passed { solves_builtin } => (if *solves_builtin { "solved" } else { "passed" }, ""),
         CheckState::Inconclusive(reason) => ("inconclusive", &**reason),
     };

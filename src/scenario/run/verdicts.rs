@@ -44,6 +44,11 @@ impl Run {
         self.checks.iter().find(|checker| checker.name() == check)?.was_triggered()
     }
 
+    /// Returns the named check, unless conditions define it.
+    pub(crate) fn check(&self, name: &str) -> Option<&dyn crate::model::Check> {
+        self.checks.iter().find(|checker| checker.name() == name)?.as_check()
+    }
+
     /// Returns the names of the liveness properties that hold only because their trigger has not fired.
     pub(crate) fn untriggered_checks(&self) -> Vec<&str> {
         let is_untriggered = |(rule, verdict): &(&CheckRule, Verdict)| {

@@ -6,6 +6,8 @@ mod disk;
 mod error_code;
 mod intern;
 mod json;
+#[cfg(not(target_arch = "wasm32"))]
+mod lint;
 mod node;
 #[cfg(not(target_arch = "wasm32"))]
 mod process;
@@ -20,12 +22,15 @@ use crate::model::{FixedSetting, KindInfo, System};
 use crate::sim::Naming;
 
 #[cfg(not(target_arch = "wasm32"))]
+pub(crate) use lint::warnings;
+#[cfg(not(target_arch = "wasm32"))]
 pub(crate) use process::{ProcessNode, ProcessOutput};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use stdio::{INIT_TIMEOUT, MAX_LOGGED_CHARS, MAX_QUOTED_CHARS, NO_INIT_OK, UNKNOWN_DESTINATION};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use workload::{
-    ConsistencyModel, Statistics, Topology, Workload, WorkloadConfig, expected_end, is_under_test, statistics,
+    ConsistencyModel, MAX_TRANSACTION_LEN, Statistics, Topology, Workload, WorkloadConfig, expected_end, is_under_test,
+    statistics,
 };
 
 /// The kind of the node that hosts all clients.
@@ -59,6 +64,10 @@ pub(super) const SYSTEM: System = System {
         checks::performance::AVAILABILITY,
         checks::performance::MESSAGES,
         checks::performance::LATENCY,
+        checks::commits::CHECK,
+        checks::replication::CHECK,
+        checks::raft::CHECK,
+        checks::election::CHECK,
     ],
     view: state::VIEW,
     ..System::EMPTY

@@ -43,7 +43,7 @@ pub enum Timer {
 pub struct ProgramNode {
     /// `None` once it has been stopped.
     process: Option<Process>,
-    stdio: Stdio,
+    pub(super) stdio: Stdio,
     monotonic: Time,
     /// The true time of the last turn.
     last_turn_at: Time,

@@ -20,7 +20,7 @@ pub(crate) enum ProcessOutput {
 
 #[derive(Clone, Hash)]
 pub(crate) struct ProcessNode {
-    stdio: Stdio,
+    pub(super) stdio: Stdio,
     pub init_line: Rc<str>,
     is_stopped: bool,
 }

@@ -33,6 +33,11 @@ fn text(value: &Value) -> String {
     printable(&value.as_str().map_or_else(|| value.to_string(), str::to_owned), MAX_CELL_CHARS)
 }
 
+/// Quotes a field's name if the canvas would take it for a phrase of ours, and translate it.
+fn verbatim(name: &str) -> String {
+    if tr!("{name}") == name { name.to_owned() } else { format!("“{name}”") }
+}
+
 fn set_elements(value: &Value) -> Option<&Vec<Value>> {
     value.get("$set")?.as_array()
 }
@@ -73,12 +78,19 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             let cell = |name: &&String| find(fields, name).map(|value| Chip::light(text(value), Hue::Plain));
             Row::new(label.clone(), scalars.iter().map(cell))
         });
-        let table = Grid::table(&scalars, scope.group_by_side(rows.collect()));
+        let titles: Vec<String> = scalars.iter().map(|name| verbatim(name)).collect();
+        let table = Grid::table(&titles, scope.group_by_side(rows.collect()));
         panels.push(Panel::new("program-state", PanelPriority::Main, "Program state", note, table));
     }
     for name in collections {
         let values: Vec<_> = nodes.iter().map(|(label, fields)| (label, find(fields, name))).collect();
-        panels.push(Panel::new("program-collection", PanelPriority::Main, name, note, collection(scope, &values)));
+        panels.push(Panel::new(
+            "program-collection",
+            PanelPriority::Main,
+            verbatim(name),
+            note,
+            collection(scope, &values),
+        ));
     }
     panels
 }

@@ -52,6 +52,8 @@ pub(super) struct Stdio {
     types: MessageTypes,
     lines_read: u64,
     pub is_initialized: bool,
+    #[cfg(not(target_arch = "wasm32"))]
+    pub lint: Unhashed<super::lint::Lint>,
 }
 
 impl Stdio {
@@ -60,7 +62,14 @@ impl Stdio {
         let mut members: Vec<_> = peers.collect();
         members.insert(members.partition_point(|(_, id)| *id < cx.id()), (cx.name().clone(), cx.id()));
         cx.emit(Event::Program(ProgramEvent::Started));
-        Stdio { members: members.into(), types: MessageTypes::default(), lines_read: 0, is_initialized: false }
+        Stdio {
+            members: members.into(),
+            types: MessageTypes::default(),
+            lines_read: 0,
+            is_initialized: false,
+            #[cfg(not(target_arch = "wasm32"))]
+            lint: Unhashed(Default::default()),
+        }
     }
 
     pub fn cluster_size(&self) -> usize {
@@ -76,6 +85,10 @@ impl Stdio {
 
     pub fn input_line(&mut self, message: &Envelope) -> String {
         self.lines_read += 1;
+        #[cfg(not(target_arch = "wasm32"))]
+        {
+            self.lint.0.has_reply |= message.role != crate::model::MessageRole::Request;
+        }
         message.to_line(self.lines_read)
     }
 
@@ -87,6 +100,8 @@ impl Stdio {
         location: Option<Location>,
     ) -> Result<(), ProgramError> {
         let line = line.trim_start_matches('\u{feff}').trim();
+        #[cfg(not(target_arch = "wasm32"))]
+        self.lint.0.observe(line, |src| resolve(cx, src).is_some());
         if line.is_empty() {
             return Ok(());
         }

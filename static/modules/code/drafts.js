@@ -57,7 +57,7 @@ export class Draft {
   #submitted;
 
   /** @param {Assignment} assignment */
-  constructor({ name, code, starter, isUntouched }) {
+  constructor({ name, code, starter, exercise, isUntouched }) {
     this.name = name;
     const own = this.#load("own");
     this.starter = starter ?? (own?.starter && isCode(own.starter) ? own.starter : code);
@@ -71,7 +71,8 @@ export class Draft {
     this.slot = isOwn ? "own" : "linked";
     const saved = this.#load(this.slot);
     this.#synced = isOwn || hasRun(saved) ? saved?.code : undefined;
-    this.code = this.#synced ?? code;
+    const previousStage = this.resumes && exercise?.continues ? this.#load("own", exercise.continues) : undefined;
+    this.code = this.#synced ?? previousStage?.code ?? code;
   }
 
   /** @returns {Version[]} newest first */
@@ -138,16 +139,16 @@ export class Draft {
   }
 
   /** @param {string} entry */
-  #key(entry) {
-    return `faultline.code.${entry}.${this.name}`;
+  #key(entry, name = this.name) {
+    return `faultline.code.${entry}.${name}`;
   }
 
   /**
    * @param {"own" | "linked"} slot
    * @returns {Saved | undefined}
    */
-  #load(slot) {
-    const saved = read(this.#key(slot));
+  #load(slot, name = this.name) {
+    const saved = read(this.#key(slot, name));
     return isCode(saved?.code) && Array.isArray(saved.ran) && saved.ran.every(isCode) ? saved : undefined;
   }
 

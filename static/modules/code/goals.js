@@ -4,13 +4,13 @@ import { element, render, tr } from "./dom.js";
 
 /** @import { Model } from "./model" */
 
-const VERDICTS = { holds: ["✓", "holds"], violated: ["✗", "violated"], pending: ["○", "not checked yet"], unknown: ["?", "inconclusive"] };
+const VERDICTS = { holds: ["✓", "holds"], violated: ["✗", "violated"], pending: ["○", "not checked yet"], unknown: ["?", "inconclusive"], unused: ["–", "not checked"] };
 
 /** @param {Model["goals"][number]} goal */
 function goalItem({ kind, label, text }) {
   const [symbol, verdict] = VERDICTS[kind];
   const icon = element("span", { role: "img", ariaLabel: tr(verdict) }, symbol);
-  return element("li", { className: `is-${kind}`, title: tr(text) }, icon, tr(label), kind === "unknown" && element("small", {}, tr(text)));
+  return element("li", { className: `is-${kind}`, title: tr(text) }, icon, tr(label), ["unknown", "unused"].includes(kind) && element("small", {}, tr(text)));
 }
 
 export function goalsPanel() {

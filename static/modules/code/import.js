@@ -130,6 +130,9 @@ function guessEntry(scripts, files, scenario, current) {
   /** @type {((path: string) => boolean)[]} From the strongest sign to the weakest. */
   const signs = [
     (path) => path === declared,
+    // The command line has these two signs in the same order (src/cli/test/sources.rs).
+    (path) => /^main\.[cm]?js$/.test(path),
+    (path) => /^index\.[cm]?js$/.test(path),
     (path) => !/\b(tests?|spec|config)\b/.test(path),
     (path) => !isLibrary(path),
     (path) => topics.some((topic) => path.toLowerCase().includes(topic)),

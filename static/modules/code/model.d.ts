@@ -14,7 +14,7 @@ export interface Assignment {
   code: Code;
   /** The code of the built-in scenario with this name. */
   starter?: Code;
-  exercise?: { task: string; hints?: string[] };
+  exercise?: { task: string; hints?: string[]; continues?: string };
   next?: [name: string, title: string];
   /** Whether the scenario was opened at its start, as opposed to at a shared moment. */
   isUntouched: boolean;
@@ -33,7 +33,7 @@ export interface Row<Kind = string> {
 
 /** The state at the cursor. */
 export interface Model {
-  goals: Row<"holds" | "violated" | "pending" | "unknown">[];
+  goals: Row<"holds" | "violated" | "pending" | "unknown" | "unused">[];
   figures: Row[];
   /** The label is the node. */
   console: Row<"log" | "error" | "fault">[];

@@ -48,7 +48,8 @@ export function resultPanel({ next }, send, reveal) {
     }
     const isShrinking = check.kind === "shrinking";
     const title = isShrinking ? tr("Found a violation. Shrinking the list of faults…") : tr("{passed} of {seeds} seeds passed …", { passed, seeds });
-    return card("", title, element("progress", { ariaLabel: title, max: seeds, ...(!isShrinking && { value: passed }) }));
+    const bar = element("progress", { ariaLabel: title, max: seeds, ...(!isShrinking && { value: passed }) });
+    return card("", title, isShrinking && element("p", {}, check.text), bar);
   }
 
   /** @param {boolean} holds */
@@ -60,7 +61,7 @@ export function resultPanel({ next }, send, reveal) {
   /** @param {Model} model */
   function update(model) {
     const { selection, check, passed, failure, evidence, error, goals, isOver, variant, canCompare } = model;
-    const holds = goals.length > 0 && goals.every(({ kind }) => kind === "holds");
+    const holds = goals.length > 0 && goals.every(({ kind }) => kind === "holds" || kind === "unused");
     render(message, selection, () => [selection?.kind === "message" && messageCard(selection)]);
     render(outcome, [check, passed, failure, evidence, error, isOver, isOver && holds], () => [
       check.kind !== "idle" && checkCard(model),

@@ -19,7 +19,7 @@ static SITE: LazyLock<PathBuf> = LazyLock::new(|| {
     folder
 });
 
-const EXERCISES: [&str; 10] = [
+const EXERCISES: [&str; 14] = [
     "write-echo",
     "write-unique-ids",
     "write-broadcast",
@@ -29,6 +29,10 @@ const EXERCISES: [&str; 10] = [
     "write-log",
     "write-transactions",
     "write-leader-election",
+    "write-raft-election",
+    "write-raft-replication",
+    "write-raft-repair",
+    "write-raft-persistence",
     "write-raft",
 ];
 

@@ -40,7 +40,8 @@ pub fn run(executable: &Executable, start: Moment, runs: u32, sharding: &Shardin
     }
     interrupt::catch();
     raise_file_limit();
-    let mut result = TestResult { start, shard: sharding.label(), runs: Vec::new(), failure: None, recording: None };
+    let mut result =
+        TestResult { start, shard: sharding.label(), runs: Vec::new(), failure: None, recording: None, advice: None };
     for index in sharding.indices(runs) {
         let _orphans = OrphanReaper::start();
         let seed = result.start.seed.wrapping_add(index.into());
@@ -54,6 +55,9 @@ pub fn run(executable: &Executable, start: Moment, runs: u32, sharding: &Shardin
         }
         result.runs.push(finished.summary);
         result.recording.get_or_insert(finished.recording);
+        if interrupt::check().is_err() {
+            break;
+        }
     }
     Ok(result)
 }

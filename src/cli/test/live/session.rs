@@ -79,7 +79,6 @@ impl<'a> Session<'a> {
         while !self.has_failed() {
             let until_due = self.playback.next_at().and_then(|at| self.clock.until(at));
             let event = self.events.recv_timeout(until_due.unwrap_or(CHECK_INTERVAL).min(CHECK_INTERVAL)).ok();
-            interrupt::check()?;
             let elapsed = self.clock.tick();
             self.advance(event)?;
             self.start_clock_when_ready();
@@ -141,6 +140,9 @@ impl<'a> Session<'a> {
             let now = format_time(self.clock.now());
             format!("the nodes had written {MAX_RECORDING_GB} GB after {now} s, which is the limit of a recording.")
         };
+        if interrupt::check().is_err() {
+            return Some(format!("the test was interrupted after {} s.", format_time(self.clock.now())));
+        }
         self.cluster.first_error.clone().or_else(|| self.recording.is_full().then(describe_limit))
     }
 

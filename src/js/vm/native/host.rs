@@ -18,7 +18,7 @@ macro_rules! environment {
 }
 
 const ENVIRONMENT: &[(&str, &str)] = environment!(
-    "assert" "boot" "buffer" "builtins" "clone" "console" "costs" "crypto" "date" "disk" "equal" "events" "failure"
+    "assert" "boot" "buffer" "builtins" "chunks" "clone" "collate" "console" "costs" "crypto" "date" "disk" "equal" "events" "failure"
     "faultline-node" "globals" "inspect" "loop" "math" "modules" "output" "path" "process" "random" "readline" "stack"
     "state" "timers" "turn" "unsupported" "util"
 );

@@ -2,23 +2,26 @@
 //!
 //! Registers hide the order of their versions, so the graph has only the edges that are certain. A version precedes
 //! another if it is the initial one, or if the other's writer read it. Under strict serializability it also does if it
-//! was committed or read before the other's writer began.
+//! was committed or read before the other's writer began. A list shows the order of its versions.
 
 use std::collections::VecDeque;
 
 use crate::model::ViolationKind;
-use crate::systems::maelstrom::workload::{ConsistencyModel, MicroOp};
+use crate::systems::maelstrom::workload::{ConsistencyModel, MicroOp, Workload};
 
 use super::rule::{Call, Checked, Env, violation};
 use super::transactions::Transactions;
 
-/// The cycles that each model adds to those of the weaker ones, with Adya's names.
-const ANOMALIES: [(ConsistencyModel, ViolationKind, &str); 5] = [
-    (ConsistencyModel::ReadUncommitted, ViolationKind::new("write-cycle"), "G0"),
-    (ConsistencyModel::ReadCommitted, ViolationKind::new("circular-information-flow"), "G1c"),
-    (ConsistencyModel::SnapshotIsolation, ViolationKind::new("snapshot-cycle"), "G-nonadjacent"),
-    (ConsistencyModel::RepeatableRead, ViolationKind::new("anti-dependency-cycle"), "G2-item"),
-    (ConsistencyModel::StrictSerializable, ViolationKind::new("real-time-cycle"), "G-realtime"),
+pub(super) const WRITE_CYCLE: ViolationKind = ViolationKind::new("write-cycle");
+const FRACTURED_READ: ViolationKind = ViolationKind::new("fractured-read");
+
+/// The cycles that each model adds to those of the weaker ones.
+const ANOMALIES: [(ConsistencyModel, ViolationKind); 5] = [
+    (ConsistencyModel::ReadUncommitted, WRITE_CYCLE),
+    (ConsistencyModel::ReadCommitted, ViolationKind::new("circular-information-flow")),
+    (ConsistencyModel::SnapshotIsolation, ViolationKind::new("snapshot-cycle")),
+    (ConsistencyModel::RepeatableRead, ViolationKind::new("anti-dependency-cycle")),
+    (ConsistencyModel::StrictSerializable, ViolationKind::new("real-time-cycle")),
 ];
 const MAX_DESCRIBED_STEPS: usize = 4;
 
@@ -27,6 +30,8 @@ const MAX_DESCRIBED_STEPS: usize = 4;
 enum Dependency {
     /// The second read the first one's write.
     Read(u32),
+    /// The second appended after the first.
+    Appended(u32),
     /// The first read a version that is older than the second one's write.
     Missed(u32),
     /// As `Missed`, and both write some key. Under snapshot isolation the second must then have seen the first.
@@ -47,10 +52,12 @@ struct Graph {
 }
 
 impl Graph {
-    fn build(history: &Transactions, model: ConsistencyModel) -> Graph {
+    fn build(history: &Transactions, versions: &Versions, model: ConsistencyModel) -> Graph {
         let count = history.all.len() as u32;
         let mut graph = Graph { count, model, edges: vec![Vec::new(); 2 * count as usize] };
-        let versions = Versions::of(history);
+        for key in (0..history.key_count()).filter(|_| versions.has_lists) {
+            append_order(history, key).for_each(|(from, to)| graph.add(from, to, Dependency::Appended(key)));
+        }
         let is_strict = model == ConsistencyModel::StrictSerializable;
         for (index, transaction) in (0..).zip(history.all.iter(0)) {
             for read in transaction.external_reads() {
@@ -60,8 +67,8 @@ impl Graph {
                 {
                     graph.add(source, index, Dependency::Read(read.key));
                 }
-                if model.has_repeatable_reads() {
-                    for writer in versions.later_writers(read, source.filter(|_| is_strict)) {
+                if model.strength() >= ConsistencyModel::SnapshotIsolation.strength() {
+                    for writer in versions.later_writers(history, read, source.filter(|_| is_strict)) {
                         let conflicts = model == ConsistencyModel::SnapshotIsolation
                             && transaction.ops().iter().any(|op| op.is_write && history.get(writer).writes(op.key));
                         let dependency = if conflicts { Dependency::MissedConflicting } else { Dependency::Missed };
@@ -142,8 +149,25 @@ impl Graph {
     }
 }
 
+/// Returns pairs of transactions of which the second appended to a key after the first. An element that no read returned
+/// follows all those that one did.
+fn append_order(history: &Transactions, key: u32) -> impl Iterator<Item = (u32, u32)> {
+    let list = history.longest_list(key);
+    let writer_of = move |value: &i64| history.writer_of(&MicroOp { is_write: false, key, value: Some(*value) });
+    let seen: Vec<u32> =
+        list.iter().filter_map(writer_of).filter(|writer| !history.get(*writer).has_failed()).collect();
+    let unseen = history
+        .writes_to(key)
+        .iter()
+        .filter(|(value, writer)| !list.contains(value) && history.get(*writer).has_committed());
+    let last = seen.last().copied();
+    let consecutive: Vec<(u32, u32)> = seen.windows(2).map(|pair| (pair[0], pair[1])).collect();
+    consecutive.into_iter().chain(unseen.filter_map(move |(_, writer)| Some((last?, *writer))))
+}
+
 /// What is known about the order of each key's versions.
 struct Versions {
+    has_lists: bool,
     /// The writers of each key, each with the value that it read there before it wrote.
     writers: Vec<Vec<(u32, Option<i64>)>>,
     /// For each transaction, the first one that began after it was acknowledged or read from.
@@ -151,7 +175,7 @@ struct Versions {
 }
 
 impl Versions {
-    fn of(history: &Transactions) -> Versions {
+    fn of(history: &Transactions, has_lists: bool) -> Versions {
         let (mut writers, mut visible_from) = (Vec::new(), vec![u32::MAX; history.all.len()]);
         for (index, transaction) in (0..).zip(history.all.iter(0)) {
             for op in transaction.ops().iter().filter(|op| op.is_write) {
@@ -165,32 +189,94 @@ impl Versions {
                 *from = transaction.successor.unwrap_or(u32::MAX).min(*from);
             }
         }
-        Versions { writers, visible_from }
+        Versions { has_lists, writers, visible_from }
     }
 
     /// Returns the writers of versions after the one that `read` saw. Real time counts only if its writer is given. A
     /// writer that may not have committed is harmless: unless it was read from, no edge leaves it.
-    fn later_writers(&self, read: &MicroOp, source: Option<u32>) -> impl Iterator<Item = u32> {
+    fn later_writers(&self, history: &Transactions, read: &MicroOp, source: Option<u32>) -> Vec<u32> {
+        if self.has_lists {
+            let list = history.longest_list(read.key);
+            let seen = &list[..list.iter().position(|value| Some(*value) == read.value).map_or(0, |last| last + 1)];
+            let unseen = history.writes_to(read.key).iter().filter(|(value, _)| !seen.contains(value));
+            return unseen.map(|(_, writer)| *writer).collect();
+        }
         let (value, visible_from) = (read.value, source.map_or(u32::MAX, |source| self.visible_from[source as usize]));
         let writers = self.writers.get(read.key as usize).into_iter().flatten();
         writers
             .filter(move |(writer, overwritten)| value.is_none() || *overwritten == value || *writer >= visible_from)
             .map(|(writer, _)| *writer)
+            .collect()
     }
 }
 
-fn find_cycle(history: &Transactions, model: ConsistencyModel) -> Option<Vec<Step>> {
-    let graph = Graph::build(history, model);
+fn find_cycle(history: &Transactions, versions: &Versions, model: ConsistencyModel) -> Option<Vec<Step>> {
+    let graph = Graph::build(history, versions, model);
     graph.short_cycle(graph.find_cyclic_vertex()?)
 }
 
-/// Reports a cycle that the workload's model forbids, under the name that the weakest such model gives it.
+/// Reports a transaction that saw one write of another, and missed a second (Bailis et al., 2014).
+fn check_atomic_visibility(history: &Transactions, versions: &Versions, env: &Env) -> Checked {
+    let is_any_order = env.config.consistency_model == ConsistencyModel::ReadAtomic;
+    for reader in history.all.iter(0) {
+        let reads: Vec<&MicroOp> = reader.external_reads().collect();
+        for (position, seen) in reads.iter().enumerate() {
+            let Some(source) = history.writer_of(seen) else { continue };
+            let mut others = reads.iter().skip(if is_any_order { 0 } else { position });
+            let Some(missed) = others.find(|read| versions.later_writers(history, read, None).contains(&source)) else {
+                continue;
+            };
+            let (seen, missed, writer) = (seen.key, missed.key, history.get(source));
+            let text = tr!(
+                "Transaction {} saw what {} wrote to key {seen}, but not what it wrote to key {missed} (a fractured read).",
+                reader.describe(env),
+                writer.describe(env)
+            );
+            return violation(FRACTURED_READ, text, &[reader.call, writer.call]);
+        }
+    }
+    Ok(())
+}
+
+/// Returns Adya's name for a cycle, with the common name if it has one.
+fn name_of(cycle: &[Step], history: &Transactions, weakest: ConsistencyModel) -> String {
+    let missed_key = |(_, dependency): &Step| match dependency {
+        Dependency::Missed(key) | Dependency::MissedConflicting(key) => Some(*key),
+        _ => None,
+    };
+    let misses = cycle.iter().filter_map(missed_key).count();
+    let updates = |key: u32, (index, _): &Step| history.get(*index).writes(key);
+    let is_lost_update =
+        cycle.len() == 2 && cycle.iter().filter_map(missed_key).any(|key| cycle.iter().all(|step| updates(key, step)));
+    let has_real_time = cycle.iter().any(|(_, dependency)| matches!(dependency, Dependency::RealTime));
+    let has_adjacent =
+        cycle.iter().zip(cycle.iter().cycle().skip(1)).any(|(a, b)| missed_key(a).and(missed_key(b)).is_some());
+    match misses {
+        0 if has_real_time => "G1c-realtime".to_owned(),
+        1 if has_real_time => tr!("G-single-realtime, a stale read"),
+        _ if has_real_time => "G2-item-realtime".to_owned(),
+        0 if weakest == ConsistencyModel::ReadUncommitted => "G0".to_owned(),
+        0 => "G1c".to_owned(),
+        _ if is_lost_update => tr!("G-single, a lost update"),
+        1 => tr!("G-single, read skew"),
+        _ if has_adjacent => tr!("G2-item, write skew"),
+        _ => "G-nonadjacent".to_owned(),
+    }
+}
+
+/// Reports a cycle that the workload's model forbids, as the kind of the weakest such model.
 pub(super) fn check_cycles(history: &Transactions, env: &Env) -> Checked {
-    if find_cycle(history, env.config.consistency_model).is_none() {
+    let versions = Versions::of(history, env.config.workload == Workload::TxnListAppend);
+    let required = env.config.consistency_model;
+    if matches!(required, ConsistencyModel::MonotonicAtomicView | ConsistencyModel::ReadAtomic) {
+        check_atomic_visibility(history, &versions, env)?;
+    }
+    if find_cycle(history, &versions, required).is_none() {
         return Ok(());
     }
-    for (model, kind, name) in ANOMALIES {
-        let Some(cycle) = find_cycle(history, model) else { continue };
+    for (model, kind) in ANOMALIES {
+        let Some(cycle) = find_cycle(history, &versions, model) else { continue };
+        let name = name_of(&cycle, history, model);
         let mut sentences = vec![tr!("{} transactions must each precede the next, in a cycle ({name}).", cycle.len())];
         for (number, (index, dependency)) in (1..=MAX_DESCRIBED_STEPS).zip(&cycle) {
             let (transaction, next) = (history.get(*index).describe(env), number % cycle.len() + 1);
@@ -198,6 +284,7 @@ pub(super) fn check_cycles(history: &Transactions, env: &Env) -> Checked {
                 Dependency::Read(key) => {
                     tr!("T{number}, {transaction}, wrote the value that T{next} read from key {key}.")
                 }
+                Dependency::Appended(key) => tr!("T{number}, {transaction}, appended to key {key} before T{next}."),
                 Dependency::Missed(key) | Dependency::MissedConflicting(key) => {
                     tr!("T{number}, {transaction}, did not see what T{next} wrote to key {key}.")
                 }

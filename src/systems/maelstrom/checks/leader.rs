@@ -42,7 +42,7 @@ struct OneLeader {
 
 /// Returns the working nodes that `node` can communicate with, if they are a majority, are fully connected, and are cut
 /// off from all other nodes. An election need not succeed under any weaker condition.
-fn connected_majority(world: &World, node: NodeId) -> Option<Vec<NodeId>> {
+pub(super) fn connected_majority(world: &World, node: NodeId) -> Option<Vec<NodeId>> {
     let link = |from, to| world.node(from)?.link(to);
     let nodes = world.nodes().filter(|(_, node)| is_under_test(node.kind));
     let working: Vec<NodeId> = nodes.filter(|(_, node)| is_working(node)).map(|(id, _)| id).collect();

@@ -2,7 +2,7 @@
 
 use crate::model::{CheckKind, OpPhase, ViolationKind};
 use crate::sim::{BlockList, MemoryUsage, Micros, PlainNumber, fixed};
-use crate::systems::maelstrom::workload::Completion;
+use crate::systems::maelstrom::workload::{Completion, WorkloadConfig};
 
 use super::monitor::{Monitor, Needs};
 use super::rule::{Call, Checked, Env, Finding, Rule, violation};
@@ -34,6 +34,19 @@ pub(crate) const LATENCY: CheckKind = CheckKind {
     promise: "The time from a value's acknowledgment to the last read that lacks it stays within the workload's limits.",
     make: || Monitor::boxed(LATENCY, Needs::End, Box::<Latency>::default()),
 };
+
+/// Returns the limit of the named check, if it is one of these.
+pub(super) fn describe_limit(check: &str, config: &WorkloadConfig) -> Option<String> {
+    if check == AVAILABILITY.name {
+        Some(format!("≥ {}%", fixed(100.0 * config.availability, 0)))
+    } else if check == MESSAGES.name {
+        Some(format!("≤ {}", PlainNumber(config.max_messages_per_op)))
+    } else if check == LATENCY.name && config.max_median_latency > Micros::ZERO {
+        Some(tr!("median ≤ {}", config.max_median_latency))
+    } else {
+        (check == LATENCY.name).then(|| format!("≤ {}", config.max_latency))
+    }
+}
 
 #[derive(Clone, Default)]
 struct Availability {

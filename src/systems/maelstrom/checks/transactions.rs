@@ -1,5 +1,10 @@
-//! Transactions show no anomaly that their consistency model forbids (Adya, Weak Consistency, 1999). No value is written
+//! Transactions show no anomaly that their consistency model forbids (Adya, Weak Consistency, 1999). No key gets a value
 //! twice, so each read identifies its writer. Anomalies of one read are found at once, and cycles periodically.
+
+mod lists;
+mod overwrites;
+
+use std::rc::Rc;
 
 use crate::model::{CheckKind, OpPhase, ViolationKind};
 use crate::sim::{BlockList, MemoryUsage, SortedMap};
@@ -47,8 +52,16 @@ impl Transaction {
 
     /// Returns the reads whose results are known, and which no write of its own precedes.
     pub fn external_reads(&self) -> impl Iterator<Item = &MicroOp> {
-        let ops = if self.outcome == Some(OpPhase::Ok) { self.ops() } else { &[] };
+        let ops = if self.has_committed() { self.ops() } else { &[] };
         ops.iter().enumerate().filter(|(index, op)| last_write(&ops[..=*index], op.key).is_none()).map(|(_, op)| op)
+    }
+
+    pub fn has_committed(&self) -> bool {
+        self.outcome == Some(OpPhase::Ok)
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.outcome == Some(OpPhase::Fail)
     }
 
     pub fn writes(&self, key: u32) -> bool {
@@ -56,7 +69,11 @@ impl Transaction {
     }
 
     pub fn describe(&self, env: &Env) -> String {
-        format!("{} {}", MicroOp::to_json(self.ops()), env.place(&self.call))
+        format!(
+            "{} {}",
+            MicroOp::to_json(self.ops(), env.config.workload == Workload::TxnListAppend),
+            env.place(&self.call)
+        )
     }
 }
 
@@ -68,8 +85,11 @@ fn last_write(ops: &[MicroOp], key: u32) -> Option<i64> {
 pub(super) struct Transactions {
     /// In the order of their invocations.
     pub all: BlockList<Transaction>,
-    /// The key and the transaction of each written value.
-    writes: BlockList<Option<(u32, u32)>>,
+    /// For each key, the values that were written to it, and their transactions.
+    writes: BlockList<Rc<Vec<(i64, u32)>>>,
+    /// By key.
+    longest: BlockList<lists::Longest>,
+    overwrites: overwrites::Overwrites,
     /// The index of each pending transaction, by the operation's ID.
     pending: SortedMap<u64, u32>,
     /// The length at which cycles are next searched for. It grows geometrically, so the total work is linear.
@@ -83,8 +103,26 @@ impl Transactions {
 
     /// Returns the transaction that wrote the value of a read.
     pub fn writer_of(&self, read: &MicroOp) -> Option<u32> {
-        let (key, writer) = (*self.writes.get(usize::try_from(read.value?).ok()?)?)?;
-        (key == read.key).then_some(writer)
+        let writes = self.writes.get(read.key as usize)?;
+        writes.iter().find(|(value, _)| Some(*value) == read.value).map(|(_, writer)| *writer)
+    }
+
+    fn writers_of(&self, key: u32) -> impl Iterator<Item = u32> {
+        self.writes_to(key).iter().map(|(_, writer)| *writer)
+    }
+
+    /// Returns the values that were written to a key, and their transactions.
+    pub fn writes_to(&self, key: u32) -> &[(i64, u32)] {
+        self.writes.get(key as usize).map_or(&[], |writes| writes)
+    }
+
+    pub fn key_count(&self) -> u32 {
+        self.writes.len() as u32
+    }
+
+    /// Returns the longest list that was read from a key.
+    pub fn longest_list(&self, key: u32) -> &[i64] {
+        self.longest.get(key as usize).and_then(Option::as_ref).map_or(&[], |(list, _)| list)
     }
 
     /// Checks the read at `position` in the transaction at `index`.
@@ -120,25 +158,38 @@ impl Transactions {
         {
             return report(INTERNAL_INCONSISTENCY, tr!("Expected {}, as in its earlier read.", show(first.value)));
         }
-        let Some((writer, value)) = writer.zip(read.value).filter(|_| !allows_dirty_reads) else { return Ok(()) };
+        let Some(writer) = writer.filter(|_| !allows_dirty_reads) else { return Ok(()) };
         if last_write(writer.ops(), key) != read.value {
             return report(
                 INTERMEDIATE_READ,
                 tr!("Only the last write of {} may be visible (G1b).", writer.describe(env)),
             );
         }
-        check_not_aborted(writer, reader, value, env)
+        Ok(())
     }
 
-    fn on_committed(&mut self, index: u32, ops: &[MicroOp], env: &Env) -> Checked {
+    /// Checks that the writer of a value has not failed, and remembers the read in case it does.
+    fn on_value_read(&mut self, reader: u32, read: &MicroOp, env: &Env) -> Checked {
+        let Some((writer, value)) = self.writer_of(read).zip(read.value) else { return Ok(()) };
+        if self.get(writer).outcome.is_none() {
+            self.all.get_or_grow(writer as usize).early_reader = Some((reader, value));
+        }
+        check_not_aborted(self.get(writer), self.get(reader), value, env)
+    }
+
+    /// `lists` is empty for registers.
+    fn on_committed(&mut self, index: u32, ops: &[MicroOp], lists: &[Rc<[i64]>], env: &Env) -> Checked {
         let successor = Some(self.all.len() as u32);
         let transaction = self.all.get_or_grow(index as usize);
         transaction.set_ops(ops);
         transaction.successor = successor;
         for (position, read) in ops.iter().enumerate().filter(|(_, op)| !op.is_write) {
-            self.check_read(index, position, env)?;
-            if let Some(writer) = self.writer_of(read).filter(|writer| self.get(*writer).outcome.is_none()) {
-                self.all.get_or_grow(writer as usize).early_reader = read.value.map(|value| (index, value));
+            if lists.is_empty() {
+                self.check_read(index, position, env)?;
+                self.on_value_read(index, read, env)?;
+                self.check_overwrites(index, read, env)?;
+            } else {
+                self.check_list(index, position, lists, env)?;
             }
         }
         Ok(())
@@ -146,7 +197,7 @@ impl Transactions {
 }
 
 fn check_not_aborted(writer: &Transaction, reader: &Transaction, value: i64, env: &Env) -> Checked {
-    if writer.outcome != Some(OpPhase::Fail) || env.config.consistency_model == ConsistencyModel::ReadUncommitted {
+    if !writer.has_failed() || env.config.consistency_model == ConsistencyModel::ReadUncommitted {
         return Ok(());
     }
     violation(ABORTED_READ, env.describe_failed_write(value, &reader.call, &writer.call), &[reader.call, writer.call])
@@ -154,7 +205,7 @@ fn check_not_aborted(writer: &Transaction, reader: &Transaction, value: i64, env
 
 impl Rule for Transactions {
     fn on_invoked(&mut self, operation: &Operation, call: Call) {
-        let Request::Txn(ops) = &operation.request else { return };
+        let (Request::Txn(ops) | Request::AppendTxn(ops)) = &operation.request else { return };
         let index = self.all.len() as u32;
         let mut transaction = Transaction { call, ..Transaction::default() };
         transaction.set_ops(ops);
@@ -162,7 +213,7 @@ impl Rule for Transactions {
         self.pending.insert(operation.id(), index);
         for op in ops.iter() {
             if let Some(value) = op.value {
-                *self.writes.get_or_grow(value as usize) = Some((op.key, index));
+                Rc::make_mut(self.writes.get_or_grow(op.key as usize)).push((value, index));
             }
         }
     }
@@ -174,8 +225,10 @@ impl Rule for Transactions {
         if let Some((reader, value)) = transaction.early_reader {
             check_not_aborted(self.get(index), self.get(reader), value, env)?;
         }
-        if let Outcome::Ok(Reply::Txn(ops)) = &completion.outcome {
-            self.on_committed(index, ops, env)?;
+        match &completion.outcome {
+            Outcome::Ok(Reply::Txn(ops)) => self.on_committed(index, ops, &[], env)?,
+            Outcome::Ok(Reply::Lists(ops, lists)) => self.on_committed(index, ops, lists, env)?,
+            _ => {}
         }
         if self.all.len() < self.next_search_len {
             return Ok(());
@@ -191,6 +244,11 @@ impl Rule for Transactions {
     fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         self.all.add_memory_usage(usage);
         self.writes.add_memory_usage(usage);
-        usage.add_exclusive(self.pending.bytes());
+        self.longest.add_memory_usage(usage);
+        for (key, writes) in (0..).zip(self.writes.iter(0)) {
+            let bytes = (2 + writes.capacity()) * size_of::<(i64, u32)>() + size_of_val(self.longest_list(key));
+            usage.add_shared(Rc::as_ptr(writes).addr(), bytes);
+        }
+        usage.add_exclusive(self.pending.bytes() + self.overwrites.capacity() * size_of::<overwrites::Overwrite>());
     }
 }

@@ -16,7 +16,7 @@ use super::cluster::Cluster;
 use super::consumer::{Consumer, Logs};
 use super::generator::Generator;
 use super::statistics::{METRICS, Meter};
-use super::{Completion, Operation, Outcome, Reply, Request, WorkloadConfig, WorkloadEvent};
+use super::{Completion, Operation, Outcome, Reply, Request, Workload, WorkloadConfig, WorkloadEvent};
 
 pub(crate) const KIND: KindInfo = KindInfo::of::<Clients>().for_code(Naming::Singleton).with_fixed(&[
     FixedSetting::startup("workload"),
@@ -25,6 +25,7 @@ pub(crate) const KIND: KindInfo = KindInfo::of::<Clients>().for_code(Naming::Sin
     FixedSetting::startup("topology"),
     FixedSetting::startup("consistency_model"),
     FixedSetting::startup("key_count"),
+    FixedSetting::startup("repeats_values"),
 ]);
 
 /// During a fault, a new client takes over from one that has waited this long, so that the fault is still tested.
@@ -118,7 +119,11 @@ impl Clients {
             self.backlog -= 1;
             let mut rng = cx.rng().fork();
             let (index, node) = idle.swap_remove(rng.below(idle.len() as u64) as usize);
-            let request = self.generator.request(config.workload, &mut self.clients[index].consumer, &mut rng);
+            let client = &mut self.clients[index];
+            let request = match config.workload {
+                Workload::Kafka if config.repeats_values && client.last_msg_id == 0 => Request::Poll(Vec::new()),
+                _ => self.generator.request(config, &mut client.consumer, &mut rng),
+            };
             self.invoke(cx, index, node, request);
         }
     }

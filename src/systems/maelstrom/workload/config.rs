@@ -26,6 +26,8 @@ crate::choice! {
         TxnRwRegister = "txn-rw-register",
         /// Nodes agree on one leader per term.
         LeaderElection = "leader-election",
+        /// Transactions that read lists and append to them.
+        TxnListAppend = "txn-list-append",
     }
 }
 
@@ -39,13 +41,17 @@ impl Workload {
             Workload::GCounter | Workload::PnCounter => "counter-total",
             Workload::Kafka => "log-consistency",
             Workload::LinKv => "linearizable-keys",
-            Workload::TxnRwRegister => "transaction-isolation",
+            Workload::TxnRwRegister | Workload::TxnListAppend => "transaction-isolation",
             Workload::LeaderElection => "one-leader",
         }
     }
 
     pub(crate) fn has_final_reads(self) -> bool {
-        !matches!(self, Workload::Echo | Workload::UniqueIds | Workload::LinKv | Workload::TxnRwRegister)
+        !matches!(self, Workload::Echo | Workload::UniqueIds | Workload::LinKv) && !self.has_transactions()
+    }
+
+    pub(crate) fn has_transactions(self) -> bool {
+        matches!(self, Workload::TxnRwRegister | Workload::TxnListAppend)
     }
 }
 
@@ -63,12 +69,30 @@ crate::choice! {
         Serializable = "serializable",
         /// Also requires the order of transactions to agree with real time.
         StrictSerializable = "strict-serializable",
+        /// Read committed, and once a transaction has seen a write of another, it sees all of them.
+        MonotonicAtomicView = "monotonic-atomic-view",
+        /// Read committed, and a transaction sees all writes of another or none.
+        ReadAtomic = "read-atomic",
     }
 }
 
 impl ConsistencyModel {
     pub(crate) fn has_repeatable_reads(self) -> bool {
-        !matches!(self, ConsistencyModel::ReadUncommitted | ConsistencyModel::ReadCommitted)
+        self.strength() >= ConsistencyModel::ReadAtomic.strength()
+    }
+
+    /// Returns its rank. A model forbids everything that those of a lower rank do.
+    pub(crate) fn strength(self) -> u8 {
+        match self {
+            ConsistencyModel::ReadUncommitted => 0,
+            ConsistencyModel::ReadCommitted => 1,
+            ConsistencyModel::MonotonicAtomicView => 2,
+            ConsistencyModel::ReadAtomic => 3,
+            ConsistencyModel::SnapshotIsolation => 4,
+            ConsistencyModel::RepeatableRead => 5,
+            ConsistencyModel::Serializable => 6,
+            ConsistencyModel::StrictSerializable => 7,
+        }
     }
 }
 
@@ -102,6 +126,14 @@ crate::config! {
         max_latency: Micros = Micros::ZERO, in 0.0, 3_600.0;
         /// The time that a majority has to abandon an unreachable leader. It has twice as long to elect another.
         failover_time: Micros = Micros::secs(3), in 0.01, 3_600.0;
+        later:
+        /// Whether values repeat as in Maelstrom: each key counts from 1, and every second key of `lin-kv` has the values 0 to 4.
+        /// A client's first poll then names no log.
+        repeats_values: bool = false;
+        /// The writes after which a key is replaced, which bounds the work of checking it.
+        max_writes_per_key: u32 = 32, in 1, 1_000;
+        /// The most reads and writes in a transaction.
+        max_txn_length: u32 = 4, in 1, 4;
     }
 }
 

@@ -5,10 +5,10 @@ use crate::sim::RngStream;
 use super::consumer::Consumer;
 use super::{MicroOp, Request, Workload, WorkloadConfig};
 
-/// A key is replaced after this many writes, which bounds the work of checking it.
-const WRITES_PER_KEY: u32 = 32;
 pub(crate) const MAX_TRANSACTION_LEN: usize = 4;
 const MAX_ASSIGNED_LOGS: u64 = 4;
+/// The number of values of a register in Maelstrom.
+const REPEATED_VALUES: u64 = 5;
 
 /// One of the keys in use.
 #[derive(Clone, Default, Hash)]
@@ -32,24 +32,23 @@ impl Generator {
     pub fn new(config: &WorkloadConfig) -> Generator {
         let keys = (0..config.key_count).map(|key| ActiveKey { key, retired: key, ..ActiveKey::default() }).collect();
         // Maelstrom's logs and transactions never contain 0, so programs may use it for a missing value.
-        let next_value = u32::from(matches!(config.workload, Workload::Kafka | Workload::TxnRwRegister));
+        let next_value = u32::from(config.workload == Workload::Kafka || config.workload.has_transactions());
         Generator { keys, next_key: config.key_count, next_value }
     }
 
-    pub fn request(&mut self, workload: Workload, consumer: &mut Consumer, rng: &mut RngStream) -> Request {
-        match workload {
+    pub fn request(&mut self, config: &WorkloadConfig, consumer: &mut Consumer, rng: &mut RngStream) -> Request {
+        match config.workload {
             Workload::Echo => Request::Echo(format!("hello {}", self.new_value())),
             Workload::UniqueIds => Request::Generate,
             Workload::Broadcast if rng.below(2) == 0 => Request::Broadcast(self.new_value()),
             Workload::GSet if rng.below(2) == 0 => Request::AddElement(self.new_value()),
             Workload::GCounter if rng.below(3) == 0 => Request::AddDelta(rng.below(5) as i64),
             Workload::PnCounter if rng.below(2) == 0 => Request::AddDelta(rng.below(10) as i64 - 5),
-            Workload::Kafka => self.log_request(consumer, rng),
-            Workload::LinKv => self.key_request(rng),
-            Workload::TxnRwRegister => Request::Txn(
-                (0..=rng.below(MAX_TRANSACTION_LEN as u64)).map(|_| self.micro_op(rng)).collect::<Vec<_>>().into(),
-            ),
-            _ => Generator::full_read(workload, consumer),
+            Workload::Kafka => self.log_request(config, consumer, rng),
+            Workload::LinKv => self.key_request(config, rng),
+            Workload::TxnRwRegister => Request::Txn(self.transaction(config, rng).into()),
+            Workload::TxnListAppend => Request::AppendTxn(self.transaction(config, rng).into()),
+            workload => Generator::full_read(workload, consumer),
         }
     }
 
@@ -64,14 +63,14 @@ impl Generator {
         }
     }
 
-    fn log_request(&mut self, consumer: &mut Consumer, rng: &mut RngStream) -> Request {
+    fn log_request(&mut self, config: &WorkloadConfig, consumer: &mut Consumer, rng: &mut RngStream) -> Request {
         if !consumer.uncommitted.is_empty() {
             return Request::CommitOffsets(std::mem::take(&mut consumer.uncommitted));
         }
         match rng.below(10) {
             0..5 => {
-                let value = self.new_value();
-                Request::Send { key: self.key_to_write(rng).key, value }
+                let (key, value) = self.write(config, rng);
+                Request::Send { key, value }
             }
             5..9 if !consumer.positions.is_empty() => Request::Poll(consumer.positions.clone()),
             _ => {
@@ -87,13 +86,15 @@ impl Generator {
         }
     }
 
-    fn key_request(&mut self, rng: &mut RngStream) -> Request {
+    fn key_request(&mut self, config: &WorkloadConfig, rng: &mut RngStream) -> Request {
         if rng.below(2) == 0 {
             return Request::Read { key: self.key_to_read(rng) };
         }
-        let value = self.new_value();
-        let active = self.key_to_write(rng);
+        let unique = self.new_value();
+        let active = self.key_to_write(config, rng);
         let ActiveKey { key, recent: [latest, previous], .. } = *active;
+        // Unique values expose more stale reads, so half of the keys keep them.
+        let value = if config.repeats_values && key % 2 == 0 { rng.below(REPEATED_VALUES) as u32 } else { unique };
         let request = match rng.below(6) {
             0 => return Request::Cas { key, from: previous, to: value },
             1..3 => Request::Cas { key, from: latest, to: value },
@@ -103,11 +104,22 @@ impl Generator {
         request
     }
 
-    fn micro_op(&mut self, rng: &mut RngStream) -> MicroOp {
+    fn transaction(&mut self, config: &WorkloadConfig, rng: &mut RngStream) -> Vec<MicroOp> {
+        (0..=rng.below(config.max_txn_length.into())).map(|_| self.micro_op(config, rng)).collect()
+    }
+
+    fn micro_op(&mut self, config: &WorkloadConfig, rng: &mut RngStream) -> MicroOp {
         if rng.below(2) == 0 {
             return MicroOp { is_write: false, key: self.key_to_read(rng), value: None };
         }
-        MicroOp { is_write: true, key: self.key_to_write(rng).key, value: Some(self.new_value().into()) }
+        let (key, value) = self.write(config, rng);
+        MicroOp { is_write: true, key, value: Some(value.into()) }
+    }
+
+    /// Returns a key, and a value that it has not had.
+    fn write(&mut self, config: &WorkloadConfig, rng: &mut RngStream) -> (u32, u32) {
+        let ActiveKey { key, writes, .. } = *self.key_to_write(config, rng);
+        (key, if config.repeats_values { writes } else { self.new_value() })
     }
 
     fn new_value(&mut self) -> u32 {
@@ -126,10 +138,10 @@ impl Generator {
         if rng.below(8) == 0 { active.retired } else { active.key }
     }
 
-    fn key_to_write(&mut self, rng: &mut RngStream) -> &mut ActiveKey {
+    fn key_to_write(&mut self, config: &WorkloadConfig, rng: &mut RngStream) -> &mut ActiveKey {
         let index = self.choose_index(rng);
         let active = &mut self.keys[index];
-        if active.writes == WRITES_PER_KEY {
+        if active.writes >= config.max_writes_per_key {
             *active = ActiveKey { key: self.next_key, retired: active.key, writes: 0, ..*active };
             self.next_key += 1;
         }

@@ -59,7 +59,7 @@ fn complete(mut entry: Value, completion: &Completion) -> Value {
         (_, Reply::Values { .. }) => ("value", field("value")),
         (_, Reply::Records(_)) => ("value", field("msgs")),
         (_, Reply::Offsets(_)) => ("value", field("offsets")),
-        (_, Reply::Txn(_)) => ("value", field("txn")),
+        (_, Reply::Txn(_) | Reply::Lists(..)) => ("value", field("txn")),
         (_, Reply::Leader { term, leader }) => ("value", json!({ "term": term, "leader": leader })),
     };
     entry[name] = value;

@@ -20,7 +20,7 @@ pub(crate) use cluster::is_under_test;
 pub(crate) use config::{ConsistencyModel, Workload, WorkloadConfig};
 pub use event::{Completion, Operation, WorkloadEvent};
 pub(super) use event::{FINISHED, OPERATION_OK};
-pub(super) use generator::MAX_TRANSACTION_LEN;
+pub(crate) use generator::MAX_TRANSACTION_LEN;
 pub(crate) use reply::{Outcome, Reply};
 pub(crate) use request::{MicroOp, Request};
 #[cfg(not(target_arch = "wasm32"))]

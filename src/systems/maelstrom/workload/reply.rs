@@ -43,6 +43,8 @@ pub(crate) enum Reply {
     /// A read found no value.
     Absent,
     Txn(Rc<[MicroOp]>),
+    /// The operations of a transaction, and for each the list that it read, if any.
+    Lists(Vec<MicroOp>, Vec<Rc<[i64]>>),
     Leader {
         term: i64,
         leader: Option<Rc<str>>,
@@ -80,6 +82,7 @@ fn expected_fields(request: &Request) -> &'static str {
         Request::Poll(_) => ", msgs: {key: [[offset, msg], …]}",
         Request::ListOffsets(_) => ", offsets: {key: integer}",
         Request::Txn(_) => ", txn: [the same operations, with an integer or null in each read]",
+        Request::AppendTxn(_) => ", txn: [the same operations, with a list of integers or null in each read]",
         Request::Leader => ", term: integer, leader: string | null",
         _ => "",
     }
@@ -109,7 +112,11 @@ fn parse_fields(request: &Request, body: &Value, text: &str, value_count: u32) -
             Reply::Offsets(offsets)
         }
         Request::Read { .. } => nullable_integer(body.get("value")?)?.map_or(Reply::Absent, Reply::Integer),
-        Request::Txn(ops) => Reply::Txn(parse_transaction(ops, array(&body["txn"])?)?.into()),
+        Request::Txn(ops) => Reply::Txn(parse_transaction(ops, array(&body["txn"])?, false)?.0.into()),
+        Request::AppendTxn(ops) => {
+            let (ops, lists) = parse_transaction(ops, array(&body["txn"])?, true)?;
+            Reply::Lists(ops, lists)
+        }
         Request::Leader => {
             let leader = if body["leader"].is_null() { None } else { Some(quote(body["leader"].as_str()?).into()) };
             Reply::Leader { term: integer(&body["term"])?, leader }
@@ -143,15 +150,24 @@ fn parse_records(log: &Value) -> Option<Vec<(i64, i64)>> {
     Some(records)
 }
 
-fn parse_transaction(requested: &[MicroOp], returned: &[Value]) -> Option<Vec<MicroOp>> {
-    let mut ops = requested.to_vec();
+type Lists = Vec<Rc<[i64]>>;
+
+fn parse_transaction(requested: &[MicroOp], returned: &[Value], has_lists: bool) -> Option<(Vec<MicroOp>, Lists)> {
+    let (mut ops, mut lists) = (requested.to_vec(), Vec::new());
     for (op, returned) in ops.iter_mut().zip(returned) {
         let [function, key, value] = array(returned)? else { return None };
-        let value = nullable_integer(value)?;
-        if *function != op.function() || integer(key)? != i64::from(op.key) || (op.is_write && value != op.value) {
+        let is_list = has_lists && !op.is_write;
+        let list: Vec<i64> =
+            if is_list { array(value)?.iter().map(integer).collect::<Option<_>>()? } else { Vec::new() };
+        let value = if is_list { list.last().copied() } else { nullable_integer(value)? };
+        if *function != op.function(has_lists)
+            || integer(key)? != i64::from(op.key)
+            || (op.is_write && value != op.value)
+        {
             return None;
         }
         op.value = value;
+        lists.extend(has_lists.then(|| list.into()));
     }
-    (ops.len() == returned.len()).then_some(ops)
+    (ops.len() == returned.len()).then_some((ops, lists))
 }

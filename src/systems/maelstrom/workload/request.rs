@@ -1,4 +1,4 @@
-//! The requests of all workloads. Keys and written values are numbered from 0, and no value is written twice.
+//! The requests of all workloads. Keys and written values are numbers.
 
 use std::fmt;
 use std::rc::Rc;
@@ -43,6 +43,8 @@ pub(crate) enum Request {
     },
     Txn(Rc<[MicroOp]>),
     Leader,
+    /// A transaction whose writes append to lists.
+    AppendTxn(Rc<[MicroOp]>),
 }
 
 /// One read or write of a transaction.
@@ -50,17 +52,29 @@ pub(crate) enum Request {
 pub(crate) struct MicroOp {
     pub is_write: bool,
     pub key: u32,
-    /// `None` for a read that has not completed, or that found no value.
+    /// `None` for a read that has not completed, or that found no value. A read of a list has its last element.
     pub value: Option<i64>,
 }
 
 impl MicroOp {
-    pub fn function(self) -> &'static str {
-        if self.is_write { "w" } else { "r" }
+    pub fn function(self, has_lists: bool) -> &'static str {
+        match (self.is_write, has_lists) {
+            (false, _) => "r",
+            (true, false) => "w",
+            (true, true) => "append",
+        }
     }
 
-    pub fn to_json(ops: &[MicroOp]) -> Value {
-        ops.iter().map(|op| Value::Array(vec![op.function().into(), op.key.into(), op.value.into()])).collect()
+    /// A list that was read is shown by its last element.
+    pub fn to_json(ops: &[MicroOp], has_lists: bool) -> Value {
+        let op_to_json = |op: &MicroOp| {
+            let value = match op.value {
+                Some(last) if has_lists && !op.is_write => format!("…{last}").into(),
+                value => value.into(),
+            };
+            Value::Array(vec![op.function(has_lists).into(), op.key.into(), value])
+        };
+        ops.iter().map(op_to_json).collect()
     }
 }
 
@@ -80,7 +94,7 @@ impl Request {
             Request::ListOffsets(_) => "list_committed_offsets",
             Request::Write { .. } => "write",
             Request::Cas { .. } => "cas",
-            Request::Txn(_) => "txn",
+            Request::Txn(_) | Request::AppendTxn(_) => "txn",
             Request::Leader => "leader",
         }
     }
@@ -106,7 +120,8 @@ impl Request {
             Request::Read { key } => one("key", key.into()),
             Request::Write { key, value } => object(&[("key", key.into()), ("value", value.into())]),
             Request::Cas { key, from, to } => object(&[("key", key.into()), ("from", from.into()), ("to", to.into())]),
-            Request::Txn(ref ops) => one("txn", MicroOp::to_json(ops)),
+            Request::Txn(ref ops) => one("txn", MicroOp::to_json(ops, false)),
+            Request::AppendTxn(ref ops) => one("txn", MicroOp::to_json(ops, true)),
             Request::Generate | Request::ReadMessages | Request::ReadSet | Request::ReadCounter | Request::Leader => {
                 object(&[])
             }

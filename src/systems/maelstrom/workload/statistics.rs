@@ -51,7 +51,13 @@ pub(crate) struct StableLatency {
 /// Returns the figures of a world's workload, or `None` if no clients are running.
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) fn statistics(world: &crate::model::World) -> Option<Statistics> {
-    world.nodes().find_map(|(_, node)| Some(node.component::<Clients>()?.0?.meter.statistics()))
+    let mut meter = world.nodes().find_map(|(_, node)| Some(node.component::<Clients>()?.0?.meter.clone()))?;
+    // The clients count only when an operation completes.
+    meter.server_messages.resize(world.placed(), 0);
+    for (NodeId(id), node) in world.nodes() {
+        meter.server_messages[id as usize] = node.counters().server_messages;
+    }
+    Some(meter.statistics())
 }
 
 /// Returns when a world's workload ends, unless its last requests time out.

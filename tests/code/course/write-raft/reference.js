@@ -93,6 +93,7 @@ onPeer("vote", (voter) => {
   if (role !== "candidate" || !isMajority(votes.add(voter).size)) return;
   role = "leader";
   leader = node.id;
+  node.report({ type: "leader", term });
   for (const peer of node.peers) {
     nextIndex.set(peer, log.length);
     matchIndex.set(peer, 0);
@@ -151,6 +152,7 @@ onPeer("append_accepted", (peer, { index }) => {
 function commit(index) {
   while (commitIndex < index) {
     const entry = log[++commitIndex];
+    node.report({ type: "apply", term, index: commitIndex, entry });
     const result = apply(entry.command);
     if (waiting.has(entry)) node.reply(waiting.get(entry), result);
   }

@@ -4,7 +4,7 @@ import { drawCluster } from "./cluster.js";
 import { Diagram } from "./diagram.js";
 import { button, byId, clamp, inputById } from "./dom.js";
 import { LogPanel } from "./logs.js";
-import { describeEvent, eventIndex, events, failure, run, seconds, shownNodes } from "./run.js";
+import { describeEvent, eventIndex, events, failure, opening, run, seconds, shownNodes } from "./run.js";
 
 /** The time in which playback crosses the diagram. */
 const SWEEP_MS = 6_000;
@@ -139,5 +139,5 @@ if (events.length > 0) {
   connectControls();
   connectDiagram();
   diagram.resetZoom(events[0]);
-  jumpTo(failure ?? events[0]);
+  jumpTo(opening ?? events[0]);
 }

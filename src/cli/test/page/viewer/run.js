@@ -102,8 +102,11 @@ function locateFailure() {
   return { ...last, node: events[eventIndex(last)].node ?? run.violation.node };
 }
 
-/** Where the page opens, and marks the violation. */
+/** Where the page marks the violation. */
 export const failure = locateFailure();
+
+/** Where the page opens: at a lost message of the evidence, which explains more than the read that missed it. */
+export const opening = run.evidence.find(({ id }) => run.messages.some(({ lost, end }) => lost && end?.id === id)) ?? failure;
 
 /** The indices of the nodes that are drawn, which leave out the unused services. */
 export const shownNodes = [...run.nodes.keys()].filter(

@@ -1,8 +1,19 @@
 const node = require("faultline/node");
 
+let term = 0;
+let role = "follower";
 const store = new Map();
-/** @type {{ type: string }[]} */
+/** @type {{ term: number, command: any }[]} */
 const log = [];
+
+// Without votes, every node leads the same term.
+function startElection() {
+  term += 1;
+  role = "leader";
+  node.report({ type: "leader", term });
+}
+
+setTimeout(startElection, 400 + 400 * Math.random());
 
 /**
  * The state machine: applies a command, returns the reply.
@@ -26,7 +37,7 @@ function apply({ type, key, value, from, to }) {
 for (const type of ["read", "write", "cas"]) {
   node.on(type, (request) => {
     const command = request.body;
-    log.push(command);
+    log.push({ term, command });
     for (const peer of node.peers) {
       node.send(peer, { type: "append", command });
     }
@@ -35,8 +46,8 @@ for (const type of ["read", "write", "cas"]) {
 }
 
 node.on("append", ({ body }) => {
-  log.push(body.command);
+  log.push({ term, command: body.command });
   apply(body.command);
 });
 
-node.show(() => ({ log: log.map(({ type }) => type), store }));
+node.show(() => ({ term, role, entries: log.length, store }));

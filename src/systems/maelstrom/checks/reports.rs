@@ -1,0 +1,52 @@
+//! What a program says about its own state: a line of standard error with `report` and a JSON object. Maelstrom only logs
+//! such a line, so the same program runs there.
+
+use std::rc::Rc;
+
+use serde_json::Value;
+
+use crate::model::program::ProgramEvent;
+use crate::model::{Event, Record, RecordKind};
+use crate::systems::maelstrom::json::{integer, quote};
+
+pub(super) const FORMS: &str = r#"{type: "leader", term} or {type: "apply", term, index, entry: {term, …}}"#;
+const MAX_INDEX: i64 = 100_000;
+
+pub(super) enum Report {
+    Leader {
+        term: i64,
+    },
+    Applied {
+        term: i64,
+        index: usize,
+        entry_term: i64,
+        /// JSON with sorted keys.
+        entry: Rc<str>,
+    },
+    /// It has a known `type`, and lacks a field of that.
+    Malformed(String),
+}
+
+impl Report {
+    pub fn of(record: &Record) -> Option<Report> {
+        let RecordKind::Fact(Event::Program(ProgramEvent::Logged { text, .. })) = &record.what else { return None };
+        let json = text.strip_prefix("report ")?;
+        let fields: Value = serde_json::from_str(json).ok()?;
+        let report = match fields["type"].as_str()? {
+            "leader" => integer(&fields["term"]).map(|term| Report::Leader { term }),
+            "apply" => parse_applied(&fields),
+            _ => return None,
+        };
+        Some(report.unwrap_or_else(|| Report::Malformed(quote(json))))
+    }
+}
+
+fn parse_applied(fields: &Value) -> Option<Report> {
+    let index = integer(&fields["index"]).filter(|index| (0..=MAX_INDEX).contains(index))?;
+    Some(Report::Applied {
+        term: integer(&fields["term"])?,
+        index: index as usize,
+        entry_term: integer(&fields["entry"]["term"])?,
+        entry: fields["entry"].to_string().into(),
+    })
+}
