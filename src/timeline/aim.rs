@@ -18,6 +18,8 @@ use signals::{Signal, Watcher};
 
 /// The random streams before this one belong to the faults at random times.
 const FIRST_STREAM: u32 = MAX_PLANS as u32 + 3;
+/// The share of the usual load at which a new leader usually gets no request before it is isolated.
+const QUIET_LOAD: f64 = 0.08;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Tactic {
@@ -57,11 +59,15 @@ pub(super) struct Aimer {
     tactic: Tactic,
     /// Whether a bounce follows a disk write, instead of a reply.
     follows_writes: bool,
+    /// The factor by which a quiet load rises for a moment, as when a leader has just been isolated.
+    burst: f64,
     rng: RngStream,
     watcher: Watcher,
     plan: Plan,
     /// The time at which the leader is disturbed, because the other signals need an election.
     next_upset_at: Time,
+    /// The new leaders since the last upset.
+    new_leaders: u32,
     /// No signal causes a fault before this time.
     ready_at: Time,
     /// A new leader, and the deliveries that it may still get before it is isolated.
@@ -75,20 +81,22 @@ impl Aimer {
         let (pace, nodes) = (scope.pace, scope.nodes.iter().map(|(id, _)| *id).collect());
         let mut plan = Plan::new(scope);
         // Later writes hide a divergence, so most runs have little load.
-        let loads: &[f64] = match tactic {
-            Tactic::Depose => &[0.25, 0.25, 0.4, 1.0],
-            Tactic::Bounce | Tactic::Hold => &[0.1, 0.25, 1.0],
-            Tactic::PowerCut => &[0.5, 1.0, 2.0],
+        let load = match (tactic, swarm.below(4)) {
+            (Tactic::PowerCut, 0 | 1) => 1.0,
+            (Tactic::PowerCut, _) | (_, 0) => 0.5,
+            _ => QUIET_LOAD,
         };
-        plan.scale_load(loads[swarm.below(loads.len() as u64) as usize], world);
+        plan.scale_load(load, Micros(plan.scope.until.0), world);
         plan.vary_delays(swarm.below(6), world);
         Aimer {
             tactic,
+            burst: if load == QUIET_LOAD { (1 + swarm.below(3)) as f64 * 20.0 } else { 1.0 },
             follows_writes: swarm.below(4) == 0,
             rng: RngStream::new(seed, RngPurpose::Plan(FIRST_STREAM + 1 + attempt)),
             watcher: Watcher::new(nodes, pace.scaled(300)),
             plan,
             next_upset_at: Time::ZERO + pace.scaled(1_200),
+            new_leaders: 0,
             ready_at: Time::ZERO,
             doomed: None,
         }
@@ -105,7 +113,11 @@ impl Aimer {
             return false;
         }
         for record in records {
-            if let Some(signal) = self.watcher.observe(record, world).filter(|_| record.at >= self.ready_at) {
+            let Some(signal) = self.watcher.observe(record, world) else { continue };
+            if matches!(signal, Signal::NewLeader(_)) {
+                self.count_leader(world);
+            }
+            if record.at >= self.ready_at {
                 self.react(signal, world);
             }
         }
@@ -115,20 +127,29 @@ impl Aimer {
         self.plan.faults.len() > count
     }
 
+    /// A second leader after one upset may be a rival of the first. Clients notice that only if both get requests.
+    fn count_leader(&mut self, world: &World) {
+        self.new_leaders += 1;
+        if self.new_leaders == 2 && self.tactic != Tactic::Depose {
+            self.plan.scale_load(self.burst, self.plan.scope.pace.scaled(600), world);
+        }
+    }
+
     fn react(&mut self, signal: Signal, world: &World) {
         match (self.tactic, signal) {
             (Tactic::Depose, Signal::NewLeader(node)) => match self.rng.below(10) {
-                0..3 => self.depose(node, world),
-                3..9 => self.doomed = Some((node, 1 + self.rng.below(3))),
-                _ => self.doomed = None,
+                0..2 => self.depose(node, world),
+                // This leader commits a few entries, and its predecessor returns with a longer log.
+                2..4 => self.next_upset_at = world.now() + self.sample_length(600, 1_200),
+                _ => self.doomed = Some((node, 2 + self.rng.below(3))),
             },
             (Tactic::Depose, Signal::Delivery(node)) => match &mut self.doomed {
                 Some((doomed, 1)) if *doomed == node => self.depose(node, world),
                 Some((doomed, deliveries)) if *doomed == node => *deliveries -= 1,
                 _ => {}
             },
-            (Tactic::Bounce, Signal::RareReply { from, .. }) if !self.follows_writes => self.bounce(from, world),
-            (Tactic::Bounce, Signal::RareWrite(node)) if self.follows_writes => self.bounce(node, world),
+            (Tactic::Bounce, Signal::RareReply { from, .. }) if !self.follows_writes => self.bounce_once(from, world),
+            (Tactic::Bounce, Signal::RareWrite(node)) if self.follows_writes => self.bounce_once(node, world),
             (Tactic::Hold, Signal::RareReply { to, .. }) => {
                 let length = self.sample_length(400, 1_200);
                 self.plan.hold(to, length, world);
@@ -144,10 +165,11 @@ impl Aimer {
     fn upset(&mut self, world: &World) {
         let leader = self.watcher.leader().unwrap_or_else(|| self.plan.any_node(&mut self.rng));
         self.next_upset_at = world.now() + self.sample_length(1_200, 2_000);
+        self.new_leaders = 0;
         match self.tactic {
             Tactic::Depose => self.depose(leader, world),
             Tactic::Bounce => {
-                // Followers that cannot reach each other stand for election in the same term.
+                // Followers that cannot reach each other become candidates in the same term.
                 let length = self.sample_length(1_000, 1_400);
                 self.plan.split_around(leader, length, world);
                 self.bounce(leader, world);
@@ -166,12 +188,21 @@ impl Aimer {
     fn depose(&mut self, node: NodeId, world: &World) {
         let length = self.sample_length(2_000, 2_500);
         self.plan.isolate(node, length, world);
+        self.plan.scale_load(self.burst, self.plan.scope.pace.scaled(250), world);
         self.doomed = None;
         self.next_upset_at = world.now() + length;
     }
 
     fn bounce(&mut self, node: NodeId, world: &World) {
         self.plan.crash(node, Micros::ms(1 + self.rng.below(10)), world);
+    }
+
+    /// Bounces a node, and usually no other until the next upset. A restart is slow to simulate.
+    fn bounce_once(&mut self, node: NodeId, world: &World) {
+        self.bounce(node, world);
+        if self.rng.below(4) > 0 {
+            self.ready_at = self.next_upset_at;
+        }
     }
 
     fn cut_power(&mut self, survivor: Option<NodeId>, world: &World) {

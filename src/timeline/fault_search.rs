@@ -24,7 +24,7 @@ const MAX_RUN_DURATION: Micros = Micros::secs(60);
 /// While shrinking, a violation up to this much later still counts as the same one.
 const SHRINK_SLACK: Micros = Micros::secs(2);
 /// The records that shrinking may produce in an exercise, which are a few seconds of JavaScript.
-const EXERCISE_SHRINK_RECORDS: u64 = 250_000;
+const EXERCISE_SHRINK_RECORDS: u64 = 120_000;
 /// Aimed faults depend on each other's timing, so few can be omitted. A failure with more than this many is first sought
 /// again, with other aimed faults in less time.
 const FEW_FAULTS: usize = 5;

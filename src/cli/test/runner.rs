@@ -49,8 +49,12 @@ pub fn run(start: Moment, runs: u32, sharding: &Sharding, announces: bool) -> Re
             start.document.exercise.as_ref().map(|_| (started + TIME_TO_VERDICT).max(Instant::now() + MIN_SHRINK_TIME));
         let goes_on = |violation: &Violation| {
             if std::mem::take(&mut is_pending) {
-                let line =
-                    format!("Run {} violates {}: {} Shrinking its faults…", index + 1, violation.check, violation.told);
+                let line = format!(
+                    "Run {} violates {}: {} (shrinking its faults…)",
+                    index + 1,
+                    violation.check,
+                    violation.told
+                );
                 progress.suspend(|| print_errors([&line]));
             }
             deadline.is_none_or(|deadline| Instant::now() < deadline)

@@ -39,12 +39,21 @@ pub(super) struct Plan {
     start: Time,
     /// The index of the latest fault of the network.
     network: Option<usize>,
+    /// The end of the latest burst of load.
+    load_ends_at: Time,
     action_count: usize,
 }
 
 impl Plan {
     pub fn new(scope: Scope) -> Plan {
-        Plan { scope, faults: Vec::new(), start: Time::ZERO + GRID, network: None, action_count: 0 }
+        Plan {
+            scope,
+            faults: Vec::new(),
+            start: Time::ZERO + GRID,
+            network: None,
+            load_ends_at: Time::ZERO,
+            action_count: 0,
+        }
     }
 
     /// Returns whether faults can still be added. Half of a link's actions are left for the user.
@@ -57,10 +66,13 @@ impl Plan {
         self.scope.nodes[rng.below(self.scope.nodes.len() as u64) as usize].0
     }
 
-    pub fn scale_load(&mut self, factor: f64, world: &World) {
-        if factor == 1.0 || !self.scope.allows(NemesisFault::Load) {
+    /// Multiplies the clients' present rates for a time. Unless it ends before the faults do, it must be the first change.
+    pub fn scale_load(&mut self, factor: f64, length: Micros, world: &World) {
+        let is_too_late = !self.faults.is_empty() && self.start + length >= self.scope.until;
+        if factor == 1.0 || is_too_late || self.start <= self.load_ends_at || !self.scope.allows(NemesisFault::Load) {
             return;
         }
+        self.load_ends_at = if self.faults.is_empty() { Time::ZERO } else { self.start + length };
         let is_client = |kind| find_kind(kind).is_some_and(|kind| kind.glyph == Glyph::Client);
         for (id, node) in world.nodes().filter(|(_, node)| is_client(node.kind)) {
             let Some(Value::Number(rate)) = node.get(RATE) else { continue };
@@ -69,7 +81,7 @@ impl Plan {
                 field: RATE.to_owned(),
                 value: Value::Number(rate),
             };
-            self.add(Micros(self.scope.until.0), vec![set(libm::ceil(rate * factor))], vec![set(rate)]);
+            self.add(length, vec![set(libm::ceil(rate * factor))], vec![set(rate)]);
         }
     }
 

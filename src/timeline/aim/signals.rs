@@ -113,6 +113,8 @@ impl Watcher {
     }
 
     fn on_broadcast(&mut self, from: NodeId, name: &'static str) -> Option<Signal> {
+        // A leader that was deposed and is elected again at once has not been quiet.
+        self.bursts.retain(|(node, other), _| *node != from || *other == name);
         let broadcasts = self.types.iter().filter(|(_, kind)| kind.is_broadcast() && !kind.is_external);
         let (commonest, kind) = broadcasts.max_by_key(|(_, kind)| kind.count)?;
         // The first heartbeats are not yet the commonest, but no type has been sent for long then.

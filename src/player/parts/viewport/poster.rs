@@ -28,11 +28,13 @@ struct Place {
 
 impl Viewport {
     /// Remembers where the page showed the nodes. The camera keeps them there until the step or the size changes.
+    #[cfg(any(target_arch = "wasm32", test))]
     pub fn remember_poster(&mut self, nodes: Vec<(NodeId, Point)>) {
         self.poster = Some(PosterPlaces { nodes, canvas: None });
     }
 
     /// Converts the poster's places for a canvas that starts at `origin` in the page and is magnified by `scale`.
+    #[cfg(any(target_arch = "wasm32", test))]
     pub fn locate_canvas(&mut self, origin: Point, scale: f32) {
         let Some(poster) = self.poster.as_mut().filter(|poster| poster.canvas.is_none()) else { return };
         poster.canvas = Some((self.view.width, self.view.height));

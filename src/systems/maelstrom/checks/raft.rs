@@ -17,7 +17,7 @@ const MALFORMED_REPORT: ViolationKind = ViolationKind::new("malformed-report");
 const MESSAGE_FLOOD: ViolationKind = ViolationKind::new("message-flood");
 
 /// The messages per second that a node may average since the start. A flood would take minutes to simulate.
-const MAX_MESSAGE_RATE: u64 = 500;
+const MAX_MESSAGE_RATE: u64 = 300;
 /// The messages that it may send beyond that rate.
 const MESSAGE_BURST: u64 = 1_000;
 
@@ -108,26 +108,31 @@ impl RaftSafety {
     fn broken_rule(&self, first: &Applied, second: &Applied, world: &World) -> (String, Option<Source>) {
         let (term, old, new) = (first.term, first.entry_term, second.entry_term);
         let has_own_entry = self.entries.iter(0).flatten().any(|applied| applied.entry_term == term);
-        let is_leader = self.leaders.get(&term).is_some_and(|leader| leader.node == first.source.node);
+        let is_leader = |applied: &Applied| {
+            self.leaders.get(&applied.term).is_some_and(|leader| leader.node == applied.source.node)
+        };
+        let follower =
+            [first, second].into_iter().find(|applied| !is_leader(applied) && self.leaders.contains_key(&applied.term));
         let rule = if old == new {
             tr!("Both are from term {old}, so a log has an entry at the wrong index (Log Matching, §5.3).")
-        } else if is_leader && old < term && new < term && !has_own_entry {
+        } else if is_leader(first) && old < new && new < term && !has_own_entry {
             tr!(
                 "The leader of term {term} committed an entry of term {old}, which a later leader could still overwrite. Count replicas only for entries of the current term (§5.4.2, Figure 8)."
             )
-        } else if new < old {
+        } else if let Some(follower) = follower {
             tr!(
-                "The second is from an older term, so the node should have replaced it. Compare the term of the preceding entry, and commit no further than the leader's entries reach (§5.3)."
+                "{} was a follower, and may apply only its leader's committed entries. Compare the term of the preceding entry, and commit no further than the matching entries reach (§5.3).",
+                world.name(follower.source.node)
             )
         } else if let Some(crash) = self.last_crash {
             let text = tr!(
-                "The leader of term {new} lacked a committed entry (Leader Completeness, §5.4). Check the comparison of logs in a vote, and that an entry is durable before it is acknowledged: {} was a crash.",
+                "The later leader lacked a committed entry (Leader Completeness, §5.4). Check the comparison of logs in a vote, and that an entry is durable before it is acknowledged: {} was a crash.",
                 describe(&crash, world)
             );
             return (text, Some(crash));
         } else {
             tr!(
-                "The leader of term {new} lacked a committed entry (Leader Completeness, §5.4). Commit only what a majority has, and vote only for a log that is at least as up to date."
+                "The later leader lacked a committed entry (Leader Completeness, §5.4). Commit only what a majority has, and vote only for a log that is at least as up to date."
             )
         };
         (rule, None)
