@@ -19,6 +19,8 @@ pub const MAX_RUNS: u32 = 300;
 /// The number of concurrent faults rises by one after this many runs, cycling from 1 to [`MAX_CONCURRENT_FAULTS`].
 const RUNS_PER_LEVEL: u32 = 100;
 const MAX_CONCURRENT_FAULTS: u32 = 3;
+/// Without a nemesis, every second run after this many aims its faults. Random ones come first, because they shrink better.
+const RANDOM_RUNS: u32 = 16;
 /// Without a nemesis, a run lasts for the scenario's length, but at most this long.
 const MAX_RUN_DURATION: Micros = Micros::secs(60);
 /// While shrinking, a violation up to this much later still counts as the same one.
@@ -395,7 +397,7 @@ impl FaultSearch {
                 (self.seed(), scope)
             }
             // A scenario's properties assume its own load and delays, so those stay.
-            (FaultSource::Random(targets), _) if self.runs.is_multiple_of(2) => {
+            (FaultSource::Random(targets), _) if self.runs > RANDOM_RUNS && self.runs.is_multiple_of(2) => {
                 let servers = targets.iter().filter(|target| !target.is_client);
                 let scope = Scope {
                     nodes: servers.map(|target| (target.id, target.name.to_string())).collect(),
@@ -405,7 +407,7 @@ impl FaultSearch {
                     until: self.until,
                     max_concurrent: self.max_concurrent_faults() as usize,
                 };
-                (u64::from(self.runs / 2 + 1), scope)
+                (u64::from(self.runs / 2), scope)
             }
             _ => return None,
         };

@@ -154,3 +154,15 @@ test("files can be dropped, added, renamed, deleted and downloaded, even without
   const archive = unzipSync((await download(page, "Download")).bytes);
   assert.equal(Buffer.from(archive["write-echo/z.js"]).toString(), "// new");
 });
+
+test("a stage of Raft starts from the code of the stage before, and its hints leave room for it", async (t) => {
+  const page = await stage.open(t, "#1.write-raft-election", { width: 1280, height: 720 });
+  await run(page, `// My election\n${solution("write-raft")}`);
+  await page.goto("about:blank");
+  await page.goto(`${stage.host.url}/#1.write-raft-replication`);
+  await shows(page, ".cm-content", "// My election");
+  await press(page, "Hints");
+  await press(page, "Another hint");
+  const { height } = await page.locator(".cm-scroller").boundingBox();
+  assert(height >= 250, `${height} px`);
+});

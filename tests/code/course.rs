@@ -32,9 +32,11 @@ struct Mistakes {
 #[derive(Deserialize)]
 struct Mistake {
     name: String,
-    /// Texts that occur once in the reference solution, with their replacements.
+    /// The solution that it edits, if that is not the reference.
+    solution: Option<String>,
+    /// Texts that occur once in the solution, with their replacements.
     edits: Vec<(String, String)>,
-    /// The seed to try first, which saves time.
+    /// A seed of the exercise on which it fails.
     seed: u64,
     violation: String,
 }
@@ -63,6 +65,15 @@ fn exercises() -> impl Iterator<Item = (String, Document)> {
     })
 }
 
+/// Returns the folder of an exercise's solutions. The stages of Raft share those of the last.
+fn solutions(name: &str) -> String {
+    format!("{SOLUTIONS}/{}", if name.starts_with("write-raft") { "write-raft" } else { name })
+}
+
+fn starter(document: &Document) -> String {
+    document.code.as_ref().unwrap().files.get("main.js").unwrap().clone()
+}
+
 fn mistakes(name: &str) -> Mistakes {
     toml::from_str(&read(format!("{SOLUTIONS}/{name}/mistakes.toml"))).expect(name)
 }
@@ -83,7 +94,10 @@ fn every_exercise_is_a_valid_document_with_its_starter_code() {
     for (name, document) in exercises() {
         assert_eq!(document.name, name);
         assert_eq!(Document::from_json(&schema::json(&document)).expect(&name), document);
-        let starter = read(format!("static/course/{name}/main.js"));
+        let starter = match &document.exercise.as_ref().unwrap().continues {
+            Some(previous) => starter(&builtin(previous).unwrap()),
+            None => read(format!("static/course/{name}/main.js")),
+        };
         assert_eq!(document.code.unwrap().files.get("main.js"), Some(&starter));
         assert_eq!(starter.lines().find(|line| line.chars().count() > MAX_LINE_CHARS), None, "{name}");
         assert!(document.exercise.unwrap().hints.len() >= 2, "{name}");
@@ -101,7 +115,7 @@ fn exercises_are_listed_and_found_but_do_not_displace_lessons() {
         assert!(builtins().all(|scenario| scenario != name));
     }
     for (query, lesson, exercise) in [
-        ("raft", "raft", "write-raft"),
+        ("raft", "raft", "write-raft-election"),
         ("kafka", "log", "write-log"),
         ("leader election", "election", "write-leader-election"),
     ] {
@@ -132,7 +146,7 @@ fn every_text_is_translated_with_the_same_code() {
 #[test]
 fn starter_code_fails_early_in_the_first_run() {
     for (name, document) in exercises() {
-        let mut run = first_run(document, read(format!("static/course/{name}/main.js")));
+        let mut run = first_run(document.clone(), starter(&document));
         run.run_until(STARTER_FAILS_BY, &mut ());
         let kind = run.violations().first().map(|violation| violation.kind.name().to_owned());
         assert_eq!(kind, Some(mistakes(&name).starter), "{name}");
@@ -142,8 +156,12 @@ fn starter_code_fails_early_in_the_first_run() {
 /// Links name an exercise instead of carrying it, so its run must not change.
 #[test]
 fn the_first_runs_keep_their_digests() {
-    let lines = exercises().map(|(name, document)| {
-        let mut run = first_run(document, read(format!("static/course/{name}/main.js")));
+    let released = ["write-log", "write-raft", "write-transactions"].map(|name| {
+        let link = link::read(&format!("1~{name}.r~1.end")).unwrap();
+        (format!("{name}-1"), Document::clone(&link.moment.document))
+    });
+    let lines = exercises().chain(released).map(|(name, document)| {
+        let mut run = first_run(document.clone(), starter(&document));
         run.run_until(STARTER_FAILS_BY, &mut ());
         format!("{name} {:016x}\n", run.digest())
     });
@@ -156,7 +174,7 @@ fn the_first_runs_keep_their_digests() {
 fn the_reference_survives_the_scripted_faults_of_the_first_run() {
     for (name, document) in exercises().filter(|(_, document)| !document.cues.is_empty()) {
         let end = Time(document.length.0);
-        let mut run = first_run(document, read(format!("{SOLUTIONS}/{name}/reference.js")));
+        let mut run = first_run(document, read(format!("{}/reference.js", solutions(&name))));
         run.run_until(end, &mut ());
         assert!(run.violations().is_empty(), "{name}: {:?}", run.violations());
     }
@@ -165,9 +183,10 @@ fn the_reference_survives_the_scripted_faults_of_the_first_run() {
 #[test]
 fn every_solution_passes() {
     for (name, _) in exercises() {
-        for path in files_in(&format!("{SOLUTIONS}/{name}")).filter(|path| !path.ends_with("mistakes.toml")) {
+        for path in files_in(&solutions(&name)).filter(|path| !path.ends_with("mistakes.toml")) {
             let command = ["test", "--json", "--scenario", &name, "--js", path.to_str().unwrap()];
-            let result = faultline(&[&command[..], quick_or_long(&["--runs", "2"][..], &[])].concat());
+            let sweep: &[&str] = if name == "write-raft" { &["--runs", "1000"] } else { &[] };
+            let result = faultline(&[&command[..], quick_or_long(&["--runs", "2"][..], sweep)].concat());
             assert_eq!(result.json()["verdict"], "holds", "{}: {}", path.display(), result.text());
         }
     }
@@ -192,14 +211,14 @@ fn every_mistake_is_caught_on_a_seed_of_its_exercise() {
     let mut unexpected = Vec::new();
     for (name, document) in exercises() {
         let seeds = document.seed..document.seed + u64::from(document.exercise.as_ref().unwrap().seeds);
-        let (reference, mistakes) = (read(format!("{SOLUTIONS}/{name}/reference.js")), mistakes(&name).mistakes);
+        let mistakes = mistakes(&name).mistakes;
         assert!(mistakes.len() >= 2, "{name}");
         for mistake in mistakes {
             assert!(seeds.contains(&mistake.seed), "{name}: {}", mistake.name);
-            let wrong = with_code(document.clone(), mistake.apply(&reference));
-            let mut seeds = [mistake.seed].into_iter().chain(seeds.clone());
-            let found = seeds.find_map(|seed| Some((seed, violation_on(&wrong, seed)?)));
-            if found.is_none_or(|(_, kind)| kind != mistake.violation) {
+            let solution =
+                read(format!("{}/{}", solutions(&name), mistake.solution.as_deref().unwrap_or("reference.js")));
+            let found = violation_on(&with_code(document.clone(), mistake.apply(&solution)), mistake.seed);
+            if found != Some(&mistake.violation) {
                 unexpected.push(format!("{name}: {}: {found:?}", mistake.name));
             }
         }

@@ -328,3 +328,30 @@ fn mistakes_of_the_teacher_stop_the_command() {
         project.run(&format!("grade {arguments}")).expect(2, &[text]);
     }
 }
+
+#[test]
+fn no_student_is_lost_or_misread() {
+    let names_and_results = |roster: String| {
+        let marks = grade(&lab().with("class.csv", roster), "lab.toml --step 2 class.csv");
+        marks.iter().map(|mark| json!([mark["submission"], mark["email"], mark["result"]])).collect::<Value>()
+    };
+    for first in ["Ana,no link yet", "Ana,link will come later", "Ana,"] {
+        assert_eq!(
+            names_and_results(format!("{first}\nBo,{FIX}")),
+            json!([["Ana", null, "invalid"], ["Bo", null, "passed"]])
+        );
+    }
+    assert_eq!(
+        names_and_results(format!(
+            "Email,Name,Link,Comment\na@x.org,Ana,{FIX},\nb@x.org,Bo,see there,{FIX}\nc@x.org,,,"
+        )),
+        json!([["Ana", "a@x.org", "passed"], ["Bo", "b@x.org", "passed"], ["c@x.org", "c@x.org", "invalid"]])
+    );
+    let project = lab()
+        .with("a.zip", zip(&[("solution.js", ECHO), ("test.js", "require('./solution')")]))
+        .with("b.js.txt", ECHO)
+        .with("ana/main.js", ECHO);
+    let marks = assert_grades(&project, "write-echo --runs 1", &[("a.zip", "passed", ""), ("b.js.txt", "passed", "")]);
+    assert_eq!(marks[1]["submission"], "b");
+    assert_eq!(grade(&project, "write-echo --runs 1 ana/main.js")[0]["submission"], "ana");
+}

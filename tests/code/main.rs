@@ -12,9 +12,11 @@ mod command;
 mod course;
 mod editor;
 mod grade;
+mod maelstrom;
 mod nodes;
 #[cfg(unix)]
 mod processes;
 mod project;
+mod raft;
 mod runtime;
 mod workloads;

@@ -53,6 +53,12 @@ fn the_environment_behaves_like_node() {
 }
 
 #[test]
+fn promises_precede_ticks_at_the_top_of_an_es_module() {
+    let main = "process.nextTick(() => console.error('tick')); Promise.resolve().then(() => console.error('promise')); export {};";
+    assert_eq!(logs(&cluster(1, &[("main.js", main)])), ["promise", "tick"]);
+}
+
+#[test]
 fn module_formats_can_be_mixed() {
     let es_main = "import lib, { a } from './lib'; import data from './data.json' with { type: 'json' };
         console.error(a, lib.a, data.b, (await import('./c.js')).c);";

@@ -455,3 +455,42 @@ fn lin_tso_never_repeats_a_timestamp() {
     assert!([&first, &second].iter().all(|timestamps| timestamps.is_sorted_by(|a, b| a < b)));
     assert!(first.iter().all(|timestamp| !second.contains(timestamp)));
 }
+
+#[test]
+fn lists_reveal_each_anomaly_to_the_models_that_forbid_it() {
+    let cases: [(&str, &[(&str, &str)]); 7] = [
+        (
+            "read-uncommitted",
+            &[("interleaved", "write-cycle"), ("no rollback", "holds"), ("applies twice", "duplicate-element")],
+        ),
+        (
+            "read-committed",
+            &[
+                ("no rollback", "aborted-read"),
+                ("last committer wins", "incompatible-order"),
+                ("keeps nothing", "internal-inconsistency"),
+            ],
+        ),
+        ("monotonic-atomic-view", &[("stale first read", "holds")]),
+        ("read-atomic", &[("stale first read", "fractured-read"), ("stale reads", "holds")]),
+        ("snapshot-isolation", &[("first committer wins", "holds"), ("stale first read", "snapshot-cycle")]),
+        ("serializable", &[("first committer wins", "anti-dependency-cycle"), ("stale reads", "holds")]),
+        ("strict-serializable", &[("", "holds"), ("stale reads", "real-time-cycle")]),
+    ];
+    for (model, variants) in cases {
+        let settings = &format!("concurrency = 8, repeats_values = true, consistency_model = '{model}',");
+        Setup { program: "lists", workload: "txn-list-append", settings, ..TRANSACTIONS }.expect(variants);
+    }
+}
+
+#[test]
+fn a_cycle_has_the_name_of_its_anomaly() {
+    for (variant, model, name) in [
+        ("last committer wins", "snapshot-isolation", "lost update"),
+        ("first committer wins", "serializable", "write skew"),
+    ] {
+        let settings = &format!("concurrency = 8, key_count = 2, max_txn_length = 2, consistency_model = '{model}',");
+        let (run, _) = Setup { settings, ..TRANSACTIONS }.run(variant);
+        assert!(run.violations()[0].told.contains(name), "{:?}", run.violations());
+    }
+}

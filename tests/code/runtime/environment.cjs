@@ -71,6 +71,24 @@ function bytes() {
   assert.deepEqual([crypto.randomBytes(5).length, crypto.randomInt(7, 8)], [5, 7]);
 }
 
+function edgeCases() {
+  const sorted = (texts, options) => texts.split(" ").sort((a, b) => a.localeCompare(b, "en", options)).join(" ");
+  assert.equal(sorted("b A a B é e f 1 _ n10 n2"), "_ 1 a A b B e é f n10 n2");
+  assert.equal(sorted("n10 n2 n1", { numeric: true }), "n1 n2 n10");
+  assert.equal("a".localeCompare("Á", "en", { sensitivity: "base" }), 0);
+  assert.deepEqual([`${Buffer.alloc(3, "a")}`, `${Buffer.alloc(4, ".").fill("xy", 1)}`], ["aaa", ".xyx"]);
+  assert.equal(Buffer.from("a\nb\nc").lastIndexOf("\n"), 3);
+  assert.equal(`${Buffer.concat([Buffer.from("ab"), Buffer.from("cd")], 3)}`, "abc");
+  assert.throws(() => Buffer.alloc(1).writeUInt8(300), RangeError);
+  const decoder = new (require("string_decoder").StringDecoder)("utf8");
+  assert.deepEqual([decoder.write(Buffer.from([0xc3])), decoder.end(Buffer.from([0xa9]))], ["", "é"]);
+  const emitter = new EventEmitter();
+  let runs = 0;
+  emitter.once("a", () => emitter.emit("a")).once("a", () => runs++);
+  emitter.emit("a");
+  assert.equal(runs, 1);
+}
+
 function dates() {
   for (const date of [
     new Date(2020, 0, 2, 3),
@@ -92,5 +110,5 @@ function math() {
   }
 }
 
-for (const check of [events, values, bytes, dates, math]) check();
+for (const check of [events, values, bytes, edgeCases, dates, math]) check();
 eventLoop().then(() => console.error("passed"));

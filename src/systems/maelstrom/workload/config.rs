@@ -127,8 +127,7 @@ crate::config! {
         /// The time that a majority has to abandon an unreachable leader. It has twice as long to elect another.
         failover_time: Micros = Micros::secs(3), in 0.01, 3_600.0;
         later:
-        /// Whether values repeat as in Maelstrom: each key counts from 1, and every second key of `lin-kv` has the values 0 to 4.
-        /// A client's first poll then names no log.
+        /// Whether values repeat as in Maelstrom, within a key or between keys, and a client's first poll names no log.
         repeats_values: bool = false;
         /// The writes after which a key is replaced, which bounds the work of checking it.
         max_writes_per_key: u32 = 32, in 1, 1_000;
