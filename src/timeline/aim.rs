@@ -82,7 +82,7 @@ impl Aimer {
         let mut plan = Plan::new(scope);
         // Later writes hide a divergence, so most runs have little load.
         let load = match (tactic, swarm.below(4)) {
-            (Tactic::PowerCut, 0 | 1) => 1.0,
+            (Tactic::PowerCut, 0 | 1) | (Tactic::Depose, 0) => 1.0,
             (Tactic::PowerCut, _) | (_, 0) => 0.5,
             _ => QUIET_LOAD,
         };
@@ -140,7 +140,10 @@ impl Aimer {
             (Tactic::Depose, Signal::NewLeader(node)) => match self.rng.below(10) {
                 0..2 => self.depose(node, world),
                 // This leader commits a few entries, and its predecessor returns with a longer log.
-                2..4 => self.next_upset_at = world.now() + self.sample_length(600, 1_200),
+                2..5 => {
+                    self.plan.scale_load((self.burst / 4.0).max(1.0), self.plan.scope.pace.scaled(250), world);
+                    self.next_upset_at = world.now() + self.sample_length(400, 700);
+                }
                 _ => self.doomed = Some((node, 2 + self.rng.below(3))),
             },
             (Tactic::Depose, Signal::Delivery(node)) => match &mut self.doomed {

@@ -54,7 +54,7 @@ impl Check for Election {
         if let (RecordKind::Crashed { .. }, Some((_, leader))) = (&record.what, &mut self.leader) {
             leader.take_if(|leader| *leader == record.node);
         }
-        if let Some(Report::Leader { term }) = Report::of(record)
+        if let Some(Report::Leader { term, .. }) = Report::of(record)
             && self.leader.is_none_or(|(highest, _)| term > highest)
         {
             self.leader = Some((term, Some(record.node)));

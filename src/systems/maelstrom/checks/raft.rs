@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use crate::model::{Check, CheckKind, Record, RecordKind, Violation, ViolationKind, World};
-use crate::sim::{BlockList, MemoryUsage, NodeId, RecordId, SortedMap, Time, format_time};
+use crate::sim::{BlockList, CompactSort, MemoryUsage, NodeId, RecordId, SortedMap, Time, format_time};
 use crate::systems::maelstrom::json::quote;
 use crate::systems::maelstrom::workload::is_under_test;
 
@@ -12,6 +12,7 @@ use super::reports::{FORMS, Report};
 
 const TWO_LEADERS: ViolationKind = ViolationKind::new("two-leaders");
 const DIFFERENT_ENTRIES: ViolationKind = ViolationKind::new("different-entries");
+const INCOMPLETE_LEADER: ViolationKind = ViolationKind::new("incomplete-leader");
 const APPLIED_AGAIN: ViolationKind = ViolationKind::new("applied-out-of-order");
 const MALFORMED_REPORT: ViolationKind = ViolationKind::new("malformed-report");
 const MESSAGE_FLOOD: ViolationKind = ViolationKind::new("message-flood");
@@ -58,10 +59,10 @@ struct RaftSafety {
 }
 
 /// A violation's kind, its text, and the earlier events that prove it.
-type Breach = (ViolationKind, String, Vec<Source>);
+type Finding = (ViolationKind, String, Vec<Source>);
 
 impl RaftSafety {
-    fn on_leader(&mut self, term: i64, source: Source, world: &World) -> Result<(), Breach> {
+    fn on_leader(&mut self, term: i64, source: Source, world: &World) -> Result<(), Finding> {
         let first = *Rc::make_mut(&mut self.leaders).or_insert_with(term, || source);
         if first.node == source.node {
             return Ok(());
@@ -78,7 +79,33 @@ impl RaftSafety {
         Err((TWO_LEADERS, text, [first].into_iter().chain(crash).collect()))
     }
 
-    fn on_applied(&mut self, index: usize, applied: Applied, world: &World) -> Result<(), Breach> {
+    /// Checks that a new leader's log can hold the last entry that was committed in an earlier term.
+    fn check_complete(&self, term: i64, last_term: i64, source: Source, world: &World) -> Result<(), Finding> {
+        let is_missing = |applied: &&Applied| applied.term < term && applied.entry_term > last_term;
+        let Some(applied) = self.entries.last().and_then(Option::as_ref).filter(is_missing) else { return Ok(()) };
+        let (leader, earlier, entry_term) =
+            (describe(&source, world), describe(&applied.source, world), applied.entry_term);
+        let text = tr!(
+            "{leader} became the leader with a log that ends in term {last_term}, although {earlier} applied an entry of term {entry_term}."
+        );
+        let (rule, crash) = self.explain_incomplete_leader(world);
+        Err((INCOMPLETE_LEADER, format!("{text} {rule}"), [applied.source].into_iter().chain(crash).collect()))
+    }
+
+    fn explain_incomplete_leader(&self, world: &World) -> (String, Option<Source>) {
+        let text = match &self.last_crash {
+            Some(crash) => tr!(
+                "The later leader lacked a committed entry (Leader Completeness, §5.4). Check the comparison of logs in a vote, and that an entry is durable before it is acknowledged: {} was a crash.",
+                describe(crash, world)
+            ),
+            None => tr!(
+                "The later leader lacked a committed entry (Leader Completeness, §5.4). Commit only what a majority has, and vote only for a log that is at least as up to date."
+            ),
+        };
+        (text, self.last_crash)
+    }
+
+    fn on_applied(&mut self, index: usize, applied: Applied, world: &World) -> Result<(), Finding> {
         let source = applied.source;
         if let Some((last, earlier)) = self.last_applied.get(&source.node).filter(|(last, _)| *last >= index) {
             let node = describe(&source, world);
@@ -124,21 +151,13 @@ impl RaftSafety {
                 "{} was a follower, and may apply only its leader's committed entries. Compare the term of the preceding entry, and commit no further than the matching entries reach (§5.3).",
                 world.name(follower.source.node)
             )
-        } else if let Some(crash) = self.last_crash {
-            let text = tr!(
-                "The later leader lacked a committed entry (Leader Completeness, §5.4). Check the comparison of logs in a vote, and that an entry is durable before it is acknowledged: {} was a crash.",
-                describe(&crash, world)
-            );
-            return (text, Some(crash));
         } else {
-            tr!(
-                "The later leader lacked a committed entry (Leader Completeness, §5.4). Commit only what a majority has, and vote only for a log that is at least as up to date."
-            )
+            return self.explain_incomplete_leader(world);
         };
         (rule, None)
     }
 
-    fn on_sent(&mut self, source: Source, world: &World) -> Result<(), Breach> {
+    fn on_sent(&mut self, source: Source, world: &World) -> Result<(), Finding> {
         let sent = self.sent.or_default(source.node);
         *sent += 1;
         if *sent <= MESSAGE_BURST + MAX_MESSAGE_RATE * source.at.0 / 1_000_000 {
@@ -151,7 +170,7 @@ impl RaftSafety {
         Err((MESSAGE_FLOOD, text, Vec::new()))
     }
 
-    fn check(&mut self, record: &Record, world: &World) -> Result<(), Breach> {
+    fn check(&mut self, record: &Record, world: &World) -> Result<(), Finding> {
         let source = Source { node: record.node, at: record.at, records: [record.cause, record.id] };
         let is_program = || world.node(record.node).is_some_and(|node| is_under_test(node.kind));
         match (&record.what, Report::of(record)) {
@@ -160,7 +179,10 @@ impl RaftSafety {
                 self.last_applied.remove(&record.node);
                 self.last_crash = Some(Source { records: [record.id; 2], ..source });
             }
-            (_, Some(Report::Leader { term })) => return self.on_leader(term, source, world),
+            (_, Some(Report::Leader { term, last_term })) => {
+                self.on_leader(term, source, world)?;
+                return last_term.map_or(Ok(()), |last_term| self.check_complete(term, last_term, source, world));
+            }
             (_, Some(Report::Applied { term, index, entry_term, entry })) => {
                 return self.on_applied(index, Applied { source, term, entry_term, entry }, world);
             }
@@ -198,7 +220,7 @@ impl Check for RaftSafety {
         let Err((kind, text, sources)) = self.check(record, world) else { return };
         let mut evidence: Vec<RecordId> = sources.iter().flat_map(|source| source.records).collect();
         evidence.extend([record.cause, record.id]);
-        crate::sim::CompactSort::compact_sort(&mut *evidence);
+        evidence.compact_sort();
         evidence.dedup();
         let (check, told) = (CHECK.name.into(), text.into());
         violations.push(Violation { check, kind, at: record.at, record: record.id, node: record.node, told, evidence });

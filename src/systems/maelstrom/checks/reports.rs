@@ -15,6 +15,8 @@ const MAX_INDEX: i64 = 100_000;
 pub(super) enum Report {
     Leader {
         term: i64,
+        /// The term of the last entry in its log, which is optional.
+        last_term: Option<i64>,
     },
     Applied {
         term: i64,
@@ -33,7 +35,9 @@ impl Report {
         let json = text.strip_prefix("report ")?;
         let fields: Value = serde_json::from_str(json).ok()?;
         let report = match fields["type"].as_str()? {
-            "leader" => integer(&fields["term"]).map(|term| Report::Leader { term }),
+            "leader" => {
+                integer(&fields["term"]).map(|term| Report::Leader { term, last_term: integer(&fields["lastTerm"]) })
+            }
             "apply" => parse_applied(&fields),
             _ => return None,
         };

@@ -93,7 +93,7 @@ onPeer("vote", (voter) => {
   if (role !== "candidate" || !isMajority(votes.add(voter).size)) return;
   role = "leader";
   leader = node.id;
-  node.report({ type: "leader", term });
+  node.report({ type: "leader", term, lastTerm: log.at(-1).term });
   for (const peer of node.peers) {
     nextIndex.set(peer, log.length);
     matchIndex.set(peer, 0);
