@@ -487,9 +487,9 @@ fn lists_reveal_each_anomaly_to_the_models_that_forbid_it() {
 fn a_cycle_has_the_name_of_its_anomaly() {
     for (variant, model, name) in [
         ("last committer wins", "snapshot-isolation", "lost update"),
-        ("first committer wins", "serializable", "write skew"),
+        ("first committer wins", "strict-serializable", "write skew"),
     ] {
-        let settings = &format!("concurrency = 8, key_count = 2, max_txn_length = 2, consistency_model = '{model}',");
+        let settings = &format!("concurrency = 8, repeats_values = true, max_writes_per_key = 16, consistency_model = '{model}',");
         let (run, _) = Setup { settings, ..TRANSACTIONS }.run(variant);
         assert!(run.violations()[0].told.contains(name), "{:?}", run.violations());
     }

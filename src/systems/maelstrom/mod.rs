@@ -68,6 +68,7 @@ pub(super) const SYSTEM: System = System {
         checks::replication::CHECK,
         checks::raft::CHECK,
         checks::election::CHECK,
+        checks::commit_rule::CHECK,
     ],
     view: state::VIEW,
     ..System::EMPTY

@@ -79,7 +79,11 @@ function edgeCases() {
   assert.deepEqual([`${Buffer.alloc(3, "a")}`, `${Buffer.alloc(4, ".").fill("xy", 1)}`], ["aaa", ".xyx"]);
   assert.equal(Buffer.from("a\nb\nc").lastIndexOf("\n"), 3);
   assert.equal(`${Buffer.concat([Buffer.from("ab"), Buffer.from("cd")], 3)}`, "abc");
-  assert.throws(() => Buffer.alloc(1).writeUInt8(300), RangeError);
+  try {
+    assert.fail(`wrote ${Buffer.alloc(1).writeUInt8(300)} byte`);
+  } catch (error) {
+    assert.equal(error.code, "ERR_OUT_OF_RANGE");
+  }
   const decoder = new (require("string_decoder").StringDecoder)("utf8");
   assert.deepEqual([decoder.write(Buffer.from([0xc3])), decoder.end(Buffer.from([0xa9]))], ["", "é"]);
   const emitter = new EventEmitter();

@@ -1,6 +1,7 @@
 //! The checks of the workloads. Each is a [`Rule`](rule::Rule) over the clients' history, run by a
 //! [`Monitor`](monitor::Monitor).
 
+pub(super) mod commit_rule;
 pub(super) mod commits;
 pub(super) mod counter;
 mod deliveries;
