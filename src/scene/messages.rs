@@ -247,6 +247,11 @@ pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut Dis
             let ring = Pen::new(ColorRole::Family(loss.family), 1.5).alpha((200.0 * (1.0 - age * 2.0)) as u8);
             list.live.circle(at, (5.0 + 18.0 * age) * size, None, Some(ring));
         }
+        // A bent link passes other nodes, so the cross alone would not show whose message it was.
+        if scene.layout.bend(loss.from, loss.to) != 0.0 && crosses.len() <= MAX_LOSS_LABELS && !is_covered {
+            let traveled = path.split(loss.progress.clamp(0.0, 1.0)).0;
+            list.live.path(&traveled, Pen::new(ColorRole::Warn, 1.5).alpha(alpha));
+        }
         list.live.cross(at, CROSS_RADIUS * size, Pen::new(ColorRole::Warn, 2.0).alpha(alpha));
         // No label is needed if the receiver's badge, its status or a partition line already shows the reason.
         let is_down =

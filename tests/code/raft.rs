@@ -1,5 +1,10 @@
 //! Aimed faults, the rules that a wrong Raft breaks, and its stages.
 
+use std::rc::Rc;
+
+use faultline::scenario::builtin;
+use faultline::timeline::{FaultSearch, Timeline};
+
 use crate::project::Project;
 
 const REFERENCE: &str = include_str!("course/write-raft/reference.js");
@@ -42,4 +47,20 @@ fn each_stage_that_passes_earns_its_share() {
     assert_eq!((&mark["score"], &mark["result"]), (&6.0.into(), &"failed".into()), "{mark:#}");
     assert!(mark["reason"].as_str().unwrap().starts_with("3 of 5 stages pass. write-raft-persistence: "));
     Project::new("").run("grade write-echo main.js --by-stage").expect(2, &["continues another"]);
+}
+
+#[test]
+fn aimed_faults_do_not_depend_on_the_size_of_a_batch_and_are_all_repaired() {
+    let mut document = builtin("write-raft").unwrap();
+    document.code.as_mut().unwrap().files.insert("main.js".to_owned(), REFERENCE.replace(FIGURE_8.0, FIGURE_8.1));
+    let until = document.nemesis.as_ref().unwrap().until;
+    let start = Timeline::new(Rc::new(document), 2, Vec::new()).unwrap().moment();
+    let [small, large] = [7, u64::MAX].map(|steps| {
+        let mut search = FaultSearch::new(&start).unwrap();
+        while !search.advance(steps) {}
+        search.counterexample().unwrap()
+    });
+    assert_eq!(small.moment, large.moment);
+    assert!(!small.faults.is_empty() && small.moment.acts.len() == 2 * small.faults.len());
+    assert!(small.moment.acts.iter().all(|timed| timed.at <= until));
 }

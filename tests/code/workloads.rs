@@ -489,7 +489,8 @@ fn a_cycle_has_the_name_of_its_anomaly() {
         ("last committer wins", "snapshot-isolation", "lost update"),
         ("first committer wins", "strict-serializable", "write skew"),
     ] {
-        let settings = &format!("concurrency = 8, repeats_values = true, max_writes_per_key = 16, consistency_model = '{model}',");
+        let settings =
+            &format!("concurrency = 8, repeats_values = true, max_writes_per_key = 16, consistency_model = '{model}',");
         let (run, _) = Setup { settings, ..TRANSACTIONS }.run(variant);
         assert!(run.violations()[0].told.contains(name), "{:?}", run.violations());
     }

@@ -23,7 +23,8 @@ const compareCases = (a, b) => order(a !== a.toLowerCase(), b !== b.toLowerCase(
 const LEVELS = { base: [], accent: [compareAccents], case: [compareCases], variant: [compareAccents, compareCases] };
 
 /** @this {unknown} @param {unknown} other @param {unknown} [_locales] @param {{ numeric?: boolean, sensitivity?: string }} [options] */
-function localeCompare(other, _locales, { numeric = false, sensitivity = "variant" } = {}) {
+function localeCompare(other, _locales, options) {
+  const { numeric = false, sensitivity = "variant" } = options ?? {};
   const unit = numeric ? /\d+|[^][\u0300-\u036f]*/gu : /[^][\u0300-\u036f]*/gu;
   const [left, right] = [this, other].map((text) => /** @type {string[]} */ (String(text).normalize("NFD").match(unit) ?? []));
   for (const compare of [compareBases, ...LEVELS[sensitivity]]) {

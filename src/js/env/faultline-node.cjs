@@ -94,7 +94,7 @@ const node = {
     simulator?.show(getState);
   },
 
-  /** Passes a fact about the node's state to an exercise's checks. @param {{ type: string }} fact */
+  /** Passes a fact about the node's state to an exercise's checks. @param {Body} fact */
   report(fact) {
     if (typeof fact?.type !== "string") throw new TypeError('node.report needs an object with a type, as in { type: "leader", term }');
     process.stderr.write(`report ${JSON.stringify(fact)}\n`);

@@ -212,7 +212,7 @@ class Raft {
   }
 
   async onClient(request) {
-    const { msg_id, ...command } = request.body;
+    const command = { ...request.body, msg_id: undefined };
     if (this.leader === null || this.role === "leader") return node.reply(request, await this.submit(command));
     const reply = await call(this.leader, { type: "forward", command }, 600);
     if (!reply) return;
