@@ -156,7 +156,7 @@ pub(super) fn describe_fault(start: &TimedAction, actions: &[TimedAction], group
         SimAction::Link { delay: Some(_), .. } => return tr!("faster links"),
         SimAction::Link { .. } => return tr!("many reordered messages"),
         SimAction::Set { value: Value::Number(rate), .. } => {
-            return tr!("{} requests per second at {} s", PlainNumber(*rate), PlainNumber(start.at.seconds()));
+            return tr!("a load of {}/s at {} s", PlainNumber(*rate), PlainNumber(start.at.seconds()));
         }
         other => return other.describe(),
     };

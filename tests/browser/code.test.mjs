@@ -166,3 +166,12 @@ test("a stage of Raft starts from the code of the stage before, and its hints le
   const { height } = await page.locator(".cm-scroller").boundingBox();
   assert(height >= 250, `${height} px`);
 });
+
+test("a broken rule of Raft can be followed on the canvas", async (t) => {
+  const page = await stage.open(t, "#1.write-raft-election");
+  await run(page, solution("write-raft").replace("votedFor !== null || ", ""));
+  await press(page, "Check on 40 seeds");
+  await shows(page, ".code-card.failed", /Seed 2 fails.*Election Safety/s);
+  await page.locator(".code-card.failed").getByRole("button", { name: "Follow" }).click();
+  await page.getByRole("button", { name: "Stop following" }).waitFor();
+});

@@ -20,6 +20,10 @@ impl Console {
             RecordKind::Fact(Event::Program(ProgramEvent::Stopped(_))) => {
                 self.first_error.get_or_insert_with(|| record.clone());
             }
+            // These are for the checks, and would crowd out the user's own lines.
+            RecordKind::Fact(Event::Program(ProgramEvent::Logged { text, .. })) if text.starts_with("report {") => {
+                return;
+            }
             RecordKind::Fact(Event::Program(ProgramEvent::Logged { .. }))
             | RecordKind::Crashed { .. }
             | RecordKind::Restarted => {}

@@ -11,6 +11,9 @@ use crate::timeline::{Counterexample, SeedCheck, SeedOutcome, Timeline};
 
 use super::Player;
 
+/// A longer list would hide the violation's own text.
+const MAX_LISTED_FAULTS: usize = 3;
+
 impl Player {
     /// Supplies a clock in milliseconds, by which the frames of a scenario with code are kept short.
     pub fn set_clock(&mut self, clock: fn() -> f64) {
@@ -191,7 +194,10 @@ impl Player {
         self.replace_timeline(timeline);
         self.playback.set_playing(false);
         self.is_modified = true;
-        let headline = tr!("Seed {:x} fails. {}", moment.seed, failure.describe());
+        let headline = match failure.faults.len() {
+            0..=MAX_LISTED_FAULTS => tr!("Seed {:x} fails. {}", moment.seed, failure.describe()),
+            count => tr!("Seed {:x} fails after {count} faults, which the timeline marks.", moment.seed),
+        };
         self.workspace.result.failure = Some(Failure::new(failure.broken, Some(headline)));
         self.replay_to(moment.cursor);
     }

@@ -293,7 +293,9 @@ impl Player {
             StoryAction::OfferLatency(at, latency) => self.offer_latency(at, latency),
             StoryAction::FollowLatency(at, latency) => self.follow(RequestPick::Latency(at, latency)),
             StoryAction::FollowViolation(index) => {
-                let Some(violation) = self.timeline.run().violations().get(index) else { return };
+                // The workspace keeps its failure while the cursor is at the evidence.
+                let kept = self.workspace.result.failure.as_ref().map(|failure| &failure.violation);
+                let Some(violation) = self.timeline.run().violations().get(index).or(kept) else { return };
                 let cause = violation.evidence.first().copied().unwrap_or(violation.record);
                 self.follow(match evidence::evidence(&self.timeline, violation).pop() {
                     Some(message) => RequestPick::Record(message.sent.id, message.sent.at),

@@ -138,8 +138,9 @@ mod tests {
 
     #[test]
     fn the_nodes_stay_where_the_poster_showed_them_until_the_canvas_is_resized() {
-        let mut player = open("1.chat");
+        let mut player = open("1.two-phase-commit");
         player.offer_lesson(false);
+        assert_eq!(player.poster_spec(SIZE).view, None);
         let mut image = DisplayList::default();
         player.image_composer(None, SIZE).draw(&player.timeline, &player.playback, false, &mut image);
         player.continue_from_poster(&PosterState { frame: Some((330.0, 60.0, 1.1)), ..after(0.0) }, None);

@@ -83,6 +83,7 @@ fn parse_command(name: &str, argument: String) -> Option<Action> {
         "evidence" => CodeAction::ShowEvidence(argument.parse().ok()?),
         "focus" => CodeAction::Focus(true),
         "compare" => return Some(Action::Compare(CompareAction::Pin)),
+        "follow" => return Some(Action::Story(crate::player::StoryAction::FollowViolation(0))),
         "deselect" => return Some(Action::Select(None)),
         "open" => return Some(Action::Open(argument)),
         _ => return None,

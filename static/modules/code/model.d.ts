@@ -52,5 +52,5 @@ export interface Model {
   canCompare: boolean;
 }
 
-export type Command = "run" | "check" | "cancel" | "skip" | "restore" | "evidence" | "focus" | "compare" | "deselect" | "open";
+export type Command = "run" | "check" | "cancel" | "skip" | "restore" | "evidence" | "follow" | "focus" | "compare" | "deselect" | "open";
 export type Send = (command: Command, argument?: string) => void;

@@ -1,5 +1,7 @@
 //! Keeps the nodes where the poster showed them, so that nothing moves when the live canvas replaces it.
 
+use std::ops::Range;
+
 use crate::scene::Point;
 use crate::sim::NodeId;
 
@@ -8,7 +10,9 @@ use super::Viewport;
 /// How far a node may be from its place in the poster, in pixels. Beyond that, the poster has another arrangement.
 const MAX_ERROR: f32 = 12.0;
 /// How far a node may be outside the fitted picture, in pixels. The canvas's padding has room for this.
-const MAX_OVERHANG: f32 = 28.0;
+const MAX_OVERHANG: f32 = 16.0;
+/// The room that a node without a card needs for its name.
+const NODE_REACH: Point = Point { x: 50.0, y: 50.0 };
 
 /// The places of the nodes in a poster.
 #[derive(Clone)]
@@ -49,12 +53,19 @@ impl Viewport {
     /// Adjusts the fitted camera. Forgets a poster that the layout cannot match.
     pub(super) fn align_with_poster(&mut self) {
         let Some(PosterPlaces { nodes, canvas: Some(size) }) = &self.poster else { return };
+        let cards = (0..self.template_count).filter_map(|template| self.layout.card_half_size(template));
+        let reach = cards.fold(NODE_REACH, |reach, half| Point::new(reach.x.max(half.x), reach.y.max(half.y)));
+        let end = Point::new(self.view.width, self.view.height - self.view.insets.bottom);
         let axis = |of: fn(Point) -> f32| {
             let place = |(id, wanted): &(NodeId, Point)| {
                 let world = self.position(*id)?;
                 Some(Place { world: of(world), fitted: of(self.view.to_screen(world)), wanted: of(*wanted) })
             };
-            fit_line(&nodes.iter().filter_map(place).collect::<Vec<_>>(), self.view.camera.zoom)
+            fit_line(
+                &nodes.iter().filter_map(place).collect::<Vec<_>>(),
+                self.view.camera.zoom,
+                of(reach)..of(end) - of(reach),
+            )
         };
         let lines = axis(|at| at.x).zip(axis(|at| at.y)).filter(|_| *size == (self.view.width, self.view.height));
         let Some(((x_scale, x_offset), (y_scale, y_offset))) = lines else { return self.poster = None };
@@ -66,13 +77,14 @@ impl Viewport {
 }
 
 /// Returns the scale and the offset that map the outermost nodes to their places, if the others then are at theirs.
-fn fit_line(places: &[Place], default_scale: f32) -> Option<(f32, f32)> {
+/// A node within `room` is surely whole on the canvas.
+fn fit_line(places: &[Place], default_scale: f32, room: Range<f32>) -> Option<(f32, f32)> {
     let first = places.iter().min_by(|a, b| a.world.total_cmp(&b.world))?;
     let last = places.iter().max_by(|a, b| a.world.total_cmp(&b.world))?;
     let extent = last.world - first.world;
     let scale = if extent < 1.0 { default_scale } else { (last.wanted - first.wanted) / extent };
     let offset = first.wanted - first.world * scale;
     let is_alike = places.iter().all(|place| (place.world * scale + offset - place.wanted).abs() <= MAX_ERROR);
-    let overhang = (first.fitted - first.wanted).max(last.wanted - last.fitted);
+    let overhang = (first.fitted.min(room.start) - first.wanted).max(last.wanted - last.fitted.max(room.end));
     (scale > 0.0 && is_alike && overhang <= MAX_OVERHANG).then_some((scale, offset))
 }

@@ -18,7 +18,15 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     name: "raft-election",
     brief: "a leader is elected within 5 s, and stays",
     promise: "Within 5 s of the last fault, a connected majority has a node that reported itself as leader, after at most 4 elections.",
-    make: || Box::new(Election { changed: (Time::ZERO, RecordId(0)), leader: None, elections: 0, is_due: true }),
+    make: || {
+        Box::new(Election {
+            changed: (Time::ZERO, RecordId(0)),
+            leader: None,
+            elections: 0,
+            is_due: true,
+            was_checked: false,
+        })
+    },
 };
 
 #[derive(Clone)]
@@ -30,6 +38,7 @@ struct Election {
     /// The leaders since the last change.
     elections: u32,
     is_due: bool,
+    was_checked: bool,
 }
 
 impl Check for Election {
@@ -69,6 +78,7 @@ impl Check for Election {
     fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
         self.is_due = false;
         let Some(majority) = world.nodes().find_map(|(id, _)| connected_majority(world, id)) else { return };
+        self.was_checked = true;
         let names: Vec<&str> = majority.iter().map(|id| world.name(*id)).collect();
         let (names, since, count) = (names.join(", "), format_time(self.changed.0), self.elections);
         let leader = self.leader.and_then(|(_, leader)| leader).filter(|leader| majority.contains(leader));
@@ -90,6 +100,10 @@ impl Check for Election {
         let (check, told, record) = (CHECK.name.into(), text.into(), world.last_record());
         let (node, evidence) = (leader.unwrap_or(majority[0]), vec![self.changed.1]);
         violations.push(Violation { check, kind, at: world.now(), record, node, told, evidence });
+    }
+
+    fn omission(&self) -> Option<&'static str> {
+        (!self.was_checked).then_some("no majority has been connected for 5 s")
     }
 
     fn weigh(&self, usage: &mut MemoryUsage) {
