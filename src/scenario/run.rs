@@ -627,8 +627,9 @@ impl Run {
 fn is_declared(record: &Record, world: &World) -> bool {
     let reporter = || find_kind(world.node(record.node)?.kind);
     match &record.what {
-        RecordKind::Measure { name, .. } if request_type::metric_unit(name).is_some() => true,
-        RecordKind::Measure { name, .. } => reporter().is_none_or(|kind| kind.metric(name).is_some()),
+        RecordKind::Measure { name, .. } => {
+            reporter().is_none_or(|kind| kind.metric(name).is_some()) || request_type::metric_unit(name).is_some()
+        }
         RecordKind::Fact(event) => reporter().is_none_or(|kind| kind.events.contains(&event.name())),
         _ => true,
     }

@@ -34,7 +34,7 @@ fn a_failure_is_announced_before_it_is_shrunk_and_a_long_link_is_not_printed() {
 }
 
 #[test]
-fn a_program_without_reports_is_judged_by_its_replies_and_told_so() {
+fn a_program_without_reports_is_judged_by_its_replies_with_a_caveat() {
     let silent: Vec<&str> = REFERENCE.lines().filter(|line| !line.contains("node.report")).collect();
     let result = Project::new(silent.join("\n")).test("--scenario write-raft --runs 2");
     result.expect(0, &["raft-safety was not checked", "Not tried: other seeds"]);

@@ -88,7 +88,7 @@ fn is_email(cell: &str) -> bool {
     cell.split_once('@').is_some_and(|(user, host)| !user.is_empty() && host.contains('.')) && !cell.contains(' ')
 }
 
-/// Returns a student for each row, even one without a link, so that nobody goes missing.
+/// Returns a student for each row, even one without a link, so that no student goes missing.
 pub fn read(path: &Path, scenario: &str) -> Result<Vec<Student>, CliError> {
     let error = |message: String| CliError::new(format!("{}: {message}", path.display()));
     let text = input::read(path).map_err(|problem| error(problem.to_string()))?;

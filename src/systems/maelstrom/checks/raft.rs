@@ -29,7 +29,7 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     make: || Box::<RaftSafety>::default(),
 };
 
-/// Where a report is in the run.
+/// The position of a report in the run.
 #[derive(Clone, Copy)]
 struct Source {
     node: NodeId,
