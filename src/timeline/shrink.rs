@@ -1,6 +1,7 @@
 //! Shrinks the faults of a failing run. It proposes smaller sets of faults, and its caller runs them.
 
 use crate::model::Violation;
+use crate::scenario::SimAction;
 use crate::sim::{Micros, Time};
 
 use super::TimedAction;
@@ -68,6 +69,18 @@ impl Shrinker {
 
     /// Returns the faults to try next, or `None` if shrinking is over.
     pub fn next_candidate(&mut self) -> Option<Vec<Fault>> {
+        loop {
+            let candidate = self.propose()?;
+            // A burst of load returns to the run's own rate, which only another fault restores. Without that one, correct
+            // code could miss a goal too.
+            if last_setting(&candidate).is_none_or(|last| Some(last) == last_setting(&self.faults)) {
+                return Some(candidate);
+            }
+            self.reject();
+        }
+    }
+
+    fn propose(&mut self) -> Option<Vec<Fault>> {
         if self.omitted >= self.faults.len() && self.width > 1 {
             self.width = (self.width / 2).min(self.faults.len()).max(1);
             self.omitted = 0;
@@ -100,4 +113,42 @@ impl Shrinker {
 fn started_by(time: Time, mut faults: Vec<Fault>) -> Vec<Fault> {
     faults.retain(|fault| fault.first().is_some_and(|first| first.at <= time));
     faults
+}
+
+fn last_setting(faults: &[Fault]) -> Option<&SimAction> {
+    let settings = faults.iter().flatten().filter(|timed| matches!(timed.act, SimAction::Set { .. }));
+    settings.max_by_key(|timed| timed.at).map(|timed| &timed.act)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::model::ViolationKind;
+    use crate::sim::{NodeId, RecordId, Value};
+
+    use super::*;
+
+    #[test]
+    fn no_candidate_leaves_the_load_changed() {
+        let set = |(seconds, rate): (u64, f64)| TimedAction {
+            at: Time::ZERO + Micros::secs(seconds),
+            act: SimAction::Set { node: "clients".into(), field: "rate".into(), value: Value::Number(rate) },
+        };
+        let (quiet, burst) = ([(1, 1.0), (9, 12.0)].map(set).to_vec(), [(7, 40.0), (8, 1.0)].map(set).to_vec());
+        let violation = Violation {
+            check: "goal".into(),
+            kind: ViolationKind::new("missed"),
+            at: Time::ZERO + Micros::secs(10),
+            record: RecordId(0),
+            node: NodeId(0),
+            told: "".into(),
+            evidence: Vec::new(),
+        };
+        let (mut shrinker, mut candidates) = (Shrinker::new(violation, vec![quiet.clone(), burst], true), Vec::new());
+        while let Some(candidate) = shrinker.next_candidate() {
+            assert_eq!(last_setting(&candidate), Some(&quiet[1].act));
+            candidates.push(candidate);
+            shrinker.reject();
+        }
+        assert!(candidates.contains(&vec![quiet]));
+    }
 }

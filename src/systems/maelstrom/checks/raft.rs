@@ -176,9 +176,9 @@ impl RaftSafety {
         match (&record.what, Report::of(record)) {
             (RecordKind::Sent { .. }, _) if is_program() => return self.on_sent(source, world),
             (RecordKind::Crashed { .. }, _) => {
-                self.last_applied.remove(&record.node);
                 self.last_crash = Some(Source { records: [record.id; 2], ..source });
             }
+            (RecordKind::Booted, _) => _ = self.last_applied.remove(&record.node),
             (_, Some(Report::Leader { term, last_term })) => {
                 self.on_leader(term, source, world)?;
                 return last_term.map_or(Ok(()), |last_term| self.check_complete(term, last_term, source, world));
