@@ -529,14 +529,14 @@ fn every_rust_file_is_compiled() {
 }
 
 #[test]
-fn contributing_quotes_the_example_system() {
+fn contributing_links_to_the_example_system() {
     let files = repository_files();
     let read = |path: &str| &files.iter().find(|(file, _)| file == path).expect(path).1;
     let guide = read("CONTRIBUTING.md");
     let example: Vec<_> = files.iter().filter(|(path, _)| path.starts_with("src/systems/echo/")).collect();
     assert!(!example.is_empty());
-    for (path, text) in example {
-        assert!(guide.contains(text.as_str()), "CONTRIBUTING.md must quote {path} as it is");
+    for (path, _) in example {
+        assert!(guide.contains(&format!("]({path})")), "CONTRIBUTING.md must link to {path}");
     }
     let entry = read("src/systems/mod.rs").lines().map(str::trim).find(|line| line.starts_with("echo {"));
     assert!(guide.contains(entry.expect("the example is registered")), "CONTRIBUTING.md must quote the registry line");
