@@ -1,4 +1,4 @@
-//! Links to the earlier revisions of challenges, which are graded as they were when they were handed out.
+//! Links to the earlier revisions of challenges and exercises, which are graded as they were when they were handed out.
 #![expect(clippy::disallowed_methods, reason = "the tests read the stored revisions")]
 
 use std::fs;
@@ -8,15 +8,24 @@ use faultline::player::{Action, GuideAction, Player, Slider, guide_parameters, t
 
 use crate::shared::player::play_step;
 
-/// Returns the scenario, the revision and the changed step of each file in `static/revisions`.
-fn kept_steps() -> Vec<(String, u32, String)> {
-    let mut steps = Vec::new();
-    for path in fs::read_dir("static/revisions").expect("a folder").map(|entry| entry.expect("readable").path()) {
+/// Returns the scenario, the revision and the changes of each file in `static/revisions`.
+fn kept_revisions() -> Vec<(String, u32, toml::Table)> {
+    let paths = fs::read_dir("static/revisions").expect("a folder").map(|entry| entry.expect("readable").path());
+    let revisions = paths.map(|path| {
         let stem = path.file_stem().expect("a name").to_string_lossy().into_owned();
         let (name, revision) = stem.rsplit_once('-').expect("NAME-REVISION.toml");
-        let changes: toml::Table = fs::read_to_string(&path).expect("readable").parse().expect("valid TOML");
-        let numbers = changes["steps"].as_table().expect("a table").keys();
-        steps.extend(numbers.map(|number| (name.to_owned(), revision.parse().expect("a number"), number.clone())));
+        let changes = fs::read_to_string(&path).expect("readable").parse().expect("valid TOML");
+        (name.to_owned(), revision.parse().expect("a number"), changes)
+    });
+    revisions.collect()
+}
+
+/// Returns the scenario, the revision and the number of each changed step. An exercise has no steps.
+fn kept_steps() -> Vec<(String, u32, String)> {
+    let mut steps = Vec::new();
+    for (name, revision, changes) in kept_revisions() {
+        let numbers = changes.get("steps").into_iter().flat_map(|steps| steps.as_table().expect("a table").keys());
+        steps.extend(numbers.map(|number| (name.clone(), revision, number.clone())));
     }
     assert!(!steps.is_empty());
     steps
@@ -42,11 +51,18 @@ fn an_earlier_challenge_opens_without_a_notice_and_its_solution_still_wins() {
         let (moment, display) = player.share();
         let shared = link::read(&link::write(&moment, &display).fragment).expect("a valid link");
         assert_eq!(shared.moment.document.revision, revision, "{name}");
+    }
+}
 
+#[test]
+fn an_earlier_revision_is_translated() {
+    for (name, revision, _) in kept_revisions() {
+        let document = link::read(&format!("1~{name}.r~{revision}.end")).expect("a valid link").moment.document;
+        assert_eq!(document.revision, revision, "{name}");
         let catalog = fs::read_to_string(format!("static/lang/zh-Hans/lessons/{name}.json")).expect("readable");
         let catalog: serde_json::Value = serde_json::from_str(&catalog).expect("valid JSON");
         let lacking: Vec<_> =
-            translatable_texts(&moment.document).into_iter().filter(|(key, _)| catalog[key].is_null()).collect();
+            translatable_texts(&document).into_iter().filter(|(key, _)| catalog[key].is_null()).collect();
         assert_eq!(lacking, [], "{name}");
     }
 }
