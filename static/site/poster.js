@@ -72,6 +72,11 @@ async function showPoster() {
   const isSameRun = (isStart || isLesson) && !mayResume && !(isEmbed && (query.get("t") || query.get("speed")));
   loadingScreen.classList.toggle("has-lesson", isLesson);
   const question = isLesson && !mayResume ? showQuestion(name, step) : undefined;
+  if (isLesson && step > 1) {
+    // The link may name a step that the lesson does not have.
+    await question;
+    if (step > (window.faultlineSteps?.length ?? 0) || !loadingScreen.isConnected) return;
+  }
   const poster = new Poster(/** @type {HTMLElement} */ (document.getElementById("boot-poster")));
   // Only the first step's poster is animated.
   const isStill = (isEmbed && query.get("autoplay") === "0") || (isLesson && step > 1);

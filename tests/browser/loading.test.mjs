@@ -86,7 +86,6 @@ test("every form of link shows its scenario's poster, and another run's is label
     ["#1~paxos.seed~4f2a.at~9s.end", "paxos/run", EXAMPLE],
     ["#1~raft.kill~server-1~1s.end", "raft/run", EXAMPLE],
     ["#1~raft.step~1.end", "raft/lesson"],
-    ["#1~raft.step~3.end", "raft/step-3"],
     [packed("swim", { seed: 7, cursor: { at: "2s" } }), "swim/run", EXAMPLE],
     ["#%221%7Equorum.at%7E1s.end%22", "quorum/run", EXAMPLE],
     ["?embed=1&t=5#1.pbft", "pbft/run", EXAMPLE],
@@ -99,6 +98,12 @@ test("every form of link shows its scenario's poster, and another run's is label
     else assert.equal(await page.locator("#boot-poster [role=status]").count(), 0, link);
     assert(await page.getByRole("progressbar").isVisible(), link);
   }
+});
+
+test("a later step shows its own still poster", async (t) => {
+  const page = await open(t, `${stage.host.url}/#1~raft.step~3.end`, { firstVisit: true });
+  assert.equal(await poster(page.locator("#boot img")), "raft/step-3.svg#still");
+  assert.equal(await page.locator("#boot-poster [role=status]").count(), 0);
 });
 
 test("the loader knows every scenario, and the bundle has its posters", async (t) => {
