@@ -35,7 +35,7 @@ export function resultPanel({ next }, send, reveal) {
   /** @type {(failure: Row, model: Model) => HTMLElement} */
   function failureCard({ label, time, text }, { evidence, error }) {
     const place = error?.file && button(tr("Go to {place}", { place: `${error.file}:${error.line}` }), () => reveal(error));
-    const follow = evidence.length > 0 && button(tr("Follow"), () => send("follow"), { className: "code-link" });
+    const follow = evidence.length > 0 && button(tr("Follow"), () => send("follow"));
     const buttons = element("p", { className: "code-evidence" }, place, ...evidence.map(evidenceButton), follow);
     return card("failed", label || tr("This run fails at {time} s.", { time }), element("p", {}, text), buttons);
   }
