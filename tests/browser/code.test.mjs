@@ -92,7 +92,7 @@ test("on a phone, an error is shown at its line, and a pass leads to the next ex
   await write(page, solution("write-echo"));
   await page.locator("#check-code").click();
   await press(page, /^Next:/);
-  await page.waitForURL(/write-leader-election/);
+  await page.waitForURL(/write-raft-election/);
   assert.deepEqual(await page.evaluate(() => JSON.parse(localStorage["faultline.steps"])), { "write-echo": [0] });
 });
 

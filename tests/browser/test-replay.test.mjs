@@ -31,9 +31,11 @@ async function open(t, options, context = {}) {
   return { page, result: JSON.parse(stdout), text: (selector) => page.locator(selector).textContent() };
 }
 
-test("it opens at the failure, and the evidence leads to the partition", async (t) => {
+test("it opens at the lost message, and leads to the failure and back", async (t) => {
   const { page, result, text } = await open(t, `-w broadcast --node-count 3 --time-limit 3 --rate 50 --nemesis partition ${PROGRAM} no-retry`);
   assert.ok((await text("header")).includes(result.violation.message));
+  assert.match(await text("#event"), /^Lost \(the link to n\d is cut\)/);
+  await page.getByRole("button", { name: "Failure" }).click();
   assert.equal(await text("#event"), "The violation is detected.");
   assert.equal(await text("#log-nodes [aria-pressed=true]"), result.violation.node);
   assert.match(await text("#log"), /received init from c0[^]*received read/);
