@@ -51,10 +51,14 @@ fn every_interface_entry_is_still_in_the_source() {
         .into_iter()
         .flat_map(list_files)
         .chain(["build.rs".into(), "static/course.toml".into(), "static/glossary.toml".into()]);
-    let source: String = sources.filter_map(|path| fs::read_to_string(path).ok()).map(|text| letters(&text)).collect();
+    let texts: Vec<String> = sources.filter_map(|path| fs::read_to_string(path).ok()).collect();
+    let source: String = texts.iter().map(|text| letters(text)).collect();
+    // Most entries are whole string literals, which saves a search of the whole source.
+    let literals: BTreeSet<String> = texts.iter().flat_map(|text| text.split('"')).map(letters).collect();
+    let is_in_source = |key: &str| literals.contains(key) || source.contains(key);
     let catalogs = list_files(CHINESE_DIR).into_iter().filter(|path| path.parent() == Some(Path::new(CHINESE_DIR)));
     let stale: Vec<String> =
-        catalogs.flat_map(|path| catalog(path).into_keys()).filter(|key| !source.contains(&letters(key))).collect();
+        catalogs.flat_map(|path| catalog(path).into_keys()).filter(|key| !is_in_source(&letters(key))).collect();
     assert_eq!(stale, [""; 0]);
 }
 
