@@ -3,6 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { orderFunctions } from "./wasm-order.mjs";
 
 export const ENGINES = ["faultline", "faultline-embed"];
 
@@ -12,14 +13,17 @@ export const ENGINES = ["faultline", "faultline-embed"];
  */
 const XZ_OPTIONS = ["--lzma2=preset=9e,dict=4MiB,pb=0,lc=4", "--check=crc32", "--threads=1", "--force"];
 
+/** @param {string} tool */
+const locate = (tool) => execFileSync("sh", ["tools/setup.sh", "where", tool], { encoding: "utf8" }).trim();
+
 /**
- * Replaces a file with its compressed form, and returns the new name.
+ * Replaces a wasm file with its compressed form, and returns the new name.
  * @param {string} bundle
  * @param {string} path
  */
 function compress(bundle, path) {
-  const xz = execFileSync("sh", ["tools/setup.sh", "where", "xz"], { encoding: "utf8" }).trim();
-  execFileSync(xz, [...XZ_OPTIONS, join(bundle, path)]);
+  orderFunctions(join(bundle, path), locate("wasm-opt"));
+  execFileSync(locate("xz"), [...XZ_OPTIONS, join(bundle, path)]);
   return `${path}.xz`;
 }
 

@@ -2,7 +2,7 @@
 # Installs the tools that are missing. The Makefile and Trunk call it; by hand:
 #
 #   tools/setup.sh PART...      wasm trunk bindgen wasm-opt xz js-tools build-tools browser firefox npm node hugo parallel
-#   tools/setup.sh where path   prints the folders to put first on PATH (also: where browser, firefox, npm, hugo, parallel, xz)
+#   tools/setup.sh where path   prints the folders to put first on PATH (also: where browser, firefox, npm, hugo, parallel, xz, wasm-opt)
 #
 # Tools go into $FAULTLINE_HOME/<name>-<version> (~/.cache/faultline by default), so a second clone reuses them and the
 # user's own tools stay untouched. The checkout only gets the symbolic link tools/node_modules. It is safe to run this
@@ -259,7 +259,8 @@ if [ "${1:-}" = where ]; then
     hugo) find_hugo || true ;;
     parallel) find_parallel || true ;;
     xz) find_xz ;;
-    *) die 'where path | browser | firefox | npm | hugo | parallel | xz' ;;
+    wasm-opt) command -v wasm-opt ;;
+    *) die 'where path | browser | firefox | npm | hugo | parallel | xz | wasm-opt' ;;
     esac
     exit
 fi

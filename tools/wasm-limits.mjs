@@ -4,6 +4,8 @@
 //   - `fuel` drops by 1 for each iteration of a loop, and for every 16 bytes that are copied or filled;
 //   - `sparePages` drops as the memory grows.
 
+import { concat, HEADER_BYTES, leb, Reader, sized } from "./wasm-binary.mjs";
+
 const SECTION = { global: 6, export: 7, code: 10 };
 const OP = {
   unreachable: 0x00,
@@ -19,7 +21,6 @@ const I32 = { type: 0x7f, const: 0x41, lessThan: 0x48, subtract: 0x6b, shiftRigh
 const [F32_CONST, F64_CONST, EXTENDED] = [0x43, 0x44, 0xfc];
 const [LAST_TRUNCATION, MEMORY_COPY, MEMORY_FILL] = [7, 10, 11];
 const [NO_RESULT, MUTABLE, GLOBAL_EXPORT] = [0x40, 1, 3];
-const HEADER_BYTES = 8;
 const LOG2_BYTES_PER_FUEL = 4;
 
 /** Ranges of opcodes, with the number of integers that follow each. Any other opcode fails the build. */
@@ -39,44 +40,6 @@ const IMMEDIATES = [
   [0x45, 0xc4, 0], // arithmetic
 ];
 
-class Reader {
-  offset = 0;
-
-  /** @param {Uint8Array} bytes */
-  constructor(bytes) {
-    this.bytes = bytes;
-  }
-
-  get isDone() {
-    return this.offset >= this.bytes.length;
-  }
-
-  byte() {
-    return this.bytes[this.offset++];
-  }
-
-  /** Reads an unsigned LEB128 integer. @returns {number} */
-  integer() {
-    const byte = this.byte();
-    return byte < 0x80 ? byte : byte - 0x80 + 0x80 * this.integer();
-  }
-
-  /** @param {number} count */
-  skipIntegers(count) {
-    while (count-- > 0) this.integer();
-  }
-
-  take(length = this.bytes.length - this.offset) {
-    return this.bytes.subarray(this.offset, (this.offset += length));
-  }
-}
-
-/** @param {number} value @returns {number[]} */
-const leb = (value) => (value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...leb(value >>> 7)]);
-/** @param {(Uint8Array | number[])[]} parts */
-const concat = (parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
-/** @param {Uint8Array} bytes */
-const sized = (bytes) => concat([leb(bytes.length), bytes]);
 /** @param {number} global */
 const get = (global) => [OP.globalGet, ...leb(global)];
 /** @param {number} global */
