@@ -37,9 +37,10 @@ pub use action::{
 pub(crate) use coordinator::PosterState;
 pub use coordinator::{Player, StepPhase};
 pub use export::animation::{Animation, AnimationSpec, FRAME_RATES, MAX_FRAMES};
+pub(crate) use export::blocks::{Report, ReportFormat};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use export::clip::default_clip;
-pub(crate) use export::comparison_report::{Report, ReportBuilder, ReportFormat};
+pub(crate) use export::comparison_report::ReportBuilder;
 pub(crate) use export::files::canvas_svg;
 pub use export::files::{ExportFormat, ExportedFile};
 pub(crate) use export::svg_recorder::SvgRecorder;

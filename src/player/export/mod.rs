@@ -1,6 +1,7 @@
 //! Sharing and export: link contents, files, reports and animations.
 
 pub mod animation;
+pub mod blocks;
 #[cfg(any(target_arch = "wasm32", test))]
 pub mod clip;
 pub mod comparison_report;

@@ -1,16 +1,15 @@
-//! The Markdown report of a run.
-
-use std::fmt::Write;
+//! The report of a run.
 
 use crate::link::{self, ViewState};
 use crate::model::{Record, RecordKind, Verdict};
-use crate::player::queries::properties;
+use crate::player::queries::properties::{self, PropertyResult};
 use crate::sim::{CompactSort, NodeId, Time, format_time};
-use crate::timeline::Timeline;
+use crate::timeline::{Moment, Timeline};
 use crate::trace::export::{ExportInput, mermaid};
 
+use super::blocks::{Block, Link, Report};
 use super::links;
-use super::markdown::{MarkdownText, escape_link_destination};
+use super::table::{Table, TableRow};
 
 /// The number of messages in the sequence diagram of a violation.
 const MAX_DIAGRAM_MESSAGES: usize = 40;
@@ -20,94 +19,99 @@ const MAX_REPLAYS: u32 = 3;
 const MAX_REPLAY_STEPS: u64 = 1_000_000;
 
 /// Lists the user's actions, the properties, and each violation with its evidence, a diagram and a link.
-pub fn report(timeline: &Timeline, display: &ViewState, base_url: &str) -> String {
-    let document = timeline.document();
-    let url = |fragment: &str| escape_link_destination(&link::address(base_url, &link::for_markdown(fragment)));
-    let mut out = format!("# {}\n\n{}\n\n", MarkdownText(&document.title), MarkdownText(&document.summary));
-    let (moment, link_display) = links::to_cursor(timeline, display.clone());
-    let _ = writeln!(
-        out,
-        "Scenario `{}`, seed {}, up to {} s. [Open the run at this time]({}). The simulation is deterministic: it \
-         gives the same results on every machine.\n",
+pub fn report(timeline: &Timeline, display: &ViewState, base_url: &str) -> Report {
+    let (document, run) = (timeline.document(), timeline.run());
+    let address =
+        |(moment, display): (Moment, ViewState)| link::address(base_url, &link::write(&moment, &display).fragment);
+    let url = address(links::to_cursor(timeline, display.clone()));
+    let scope = format!(
+        "Scenario {}, seed {}, up to {} s. The simulation is deterministic: it gives the same results on every machine.",
         document.name,
         timeline.seed(),
-        format_time(timeline.now()),
-        url(&link::write(&moment, &link_display).fragment)
+        format_time(timeline.now())
     );
-    let run = timeline.run();
-    if let Some(halt) = run.world.halted() {
-        let _ = writeln!(out, "**The run halted:** {halt}.\n");
-    }
-    let mut skipped: Vec<_> = run.skipped().iter().collect();
-    let mut performed = String::new();
-    for (index, action) in timeline.actions().iter().enumerate().take(timeline.applied_count()) {
-        match skipped.iter().position(|skipped| skipped.at == action.at && skipped.action == action.act) {
-            Some(position) => drop(skipped.remove(position)),
-            None => {
-                performed += &format!(
-                    "- {} s: {}\n",
-                    format_time(action.at),
-                    MarkdownText(&timeline.branch().describe_standard(index, timeline.document()))
-                )
-            }
-        }
-    }
-    if !performed.is_empty() {
-        let _ = writeln!(out, "## Actions\n\n{performed}");
-    }
-    if !run.skipped().is_empty() {
-        out.push_str("## Skipped actions\n\n");
-        out.extend(run.skipped().iter().map(|skipped| format!("- {}\n", MarkdownText(&skipped.to_string()))));
-        out.push('\n');
-    }
-    out.push_str("## Properties\n\n");
+    let mut blocks = vec![Block::Paragraph(document.summary.clone()), Block::Paragraph(scope)];
+    blocks.extend(Link { label: "Open the run at this time".to_owned(), url: url.clone() }.into_blocks());
+    blocks.extend(run.world.halted().map(|halt| Block::Paragraph(format!("The run halted: {halt}."))));
+    blocks.extend(list_section("Actions", performed_actions(timeline)));
+    blocks.extend(list_section("Skipped actions", run.skipped().iter().map(ToString::to_string).collect()));
     let results = properties::results(timeline);
-    if results.is_empty() {
-        out.push_str("**Not checked:** this scenario has no properties.\n");
-    }
-    for (property, name) in results.iter().zip(run.document().check_names()) {
-        let note = run.verdict_note(name, &property.verdict);
-        let verdict = match (&property.verdict, property.broken.len() + property.more) {
-            (Verdict::Holds, _) if note.is_none() => "holds so far".to_owned(),
-            (Verdict::Violated, count @ 2..) => format!("**violated {count} times**"),
-            (verdict, _) => format!("**{}**", run.verdict_label(name, verdict)),
-        };
-        let _ = writeln!(out, "- {}: {verdict}. {}", MarkdownText(&property.brief), MarkdownText(&property.promise));
-        out.extend(note.map(|note| format!("  {}\n", MarkdownText(note))));
-    }
+    blocks.extend([Block::Heading("Properties".to_owned()), verdicts(timeline, &results)]);
+
     let mut replays_left = MAX_REPLAYS;
     let mut violations: Vec<_> = results.iter().flat_map(|property| &property.broken).collect();
     violations.compact_sort_by_key(|violation| (run.violations()[violation.which].at, violation.which));
     for violation in violations {
-        let _ = writeln!(out, "\n## Violation at {} s\n\n{}", violation.at, MarkdownText(&violation.told));
-        if let Some((moment, display)) = links::to_violation(timeline, violation.which, display.clone()) {
-            let _ = writeln!(out, "\n[Replay the violation]({}).", url(&link::write(&moment, &display).fragment));
+        blocks.push(Block::Heading(format!("Violation at {} s", violation.at)));
+        blocks.push(Block::Paragraph(violation.told.clone()));
+        if let Some(url) = links::to_violation(timeline, violation.which, display.clone()).map(address) {
+            blocks.extend(Link { label: "Replay the violation".to_owned(), url }.into_blocks());
         }
         if !violation.evidence.is_empty() {
-            out.push_str("\nEvidence:\n\n");
-            for (at, event) in &violation.evidence {
-                let _ = writeln!(out, "- {at} s: {}", MarkdownText(event));
-            }
+            let evidence = violation.evidence.iter().map(|(at, event)| format!("{at} s: {event}")).collect();
+            blocks.extend([Block::Paragraph("Evidence:".to_owned()), Block::List(evidence)]);
         }
-        out.push_str(&diagram(timeline, violation.which, display, &mut replays_left));
+        if let Some(source) = diagram(timeline, violation.which, display, &mut replays_left) {
+            blocks.extend([Block::Paragraph("Events before the violation:".to_owned()), Block::Diagram(source)]);
+        }
     }
-    out
+    Report { title: document.title.clone(), blocks, url }
+}
+
+fn list_section(heading: &str, items: Vec<String>) -> Vec<Block> {
+    if items.is_empty() { Vec::new() } else { vec![Block::Heading(heading.to_owned()), Block::List(items)] }
+}
+
+fn performed_actions(timeline: &Timeline) -> Vec<String> {
+    let mut skipped: Vec<_> = timeline.run().skipped().iter().collect();
+    let mut performed = Vec::new();
+    for (index, action) in timeline.actions().iter().enumerate().take(timeline.applied_count()) {
+        if let Some(position) = skipped.iter().position(|other| other.at == action.at && other.action == action.act) {
+            skipped.remove(position);
+        } else {
+            let description = timeline.branch().describe_standard(index, timeline.document());
+            performed.push(format!("{} s: {description}", format_time(action.at)));
+        }
+    }
+    performed
+}
+
+/// Returns a table in which every verdict but a plain "holds" is marked.
+fn verdicts(timeline: &Timeline, results: &[PropertyResult]) -> Block {
+    if results.is_empty() {
+        return Block::Paragraph("Not checked: this scenario has no properties.".to_owned());
+    }
+    let run = timeline.run();
+    let mut table = Table::of_text(&["Property", "Description", "Verdict"], Vec::new());
+    for (property, name) in results.iter().zip(run.document().check_names()) {
+        let note = run.verdict_note(name, &property.verdict);
+        let holds = property.verdict == Verdict::Holds && note.is_none();
+        let verdict = match (&property.verdict, property.broken.len() + property.more) {
+            _ if holds => "holds so far".to_owned(),
+            (Verdict::Violated, count @ 2..) => format!("violated {count} times"),
+            (verdict, _) => run.verdict_label(name, verdict).to_string(),
+        };
+        let description = format!("{} {}", property.promise, note.unwrap_or_default());
+        let cells = vec![property.brief.clone(), description, verdict];
+        table.rows.push(TableRow { cells, is_better: (!holds).then_some(false) });
+    }
+    Block::Table(table)
 }
 
 /// Returns the sequence diagram of a violation, from the log or else from a replay.
-fn diagram(timeline: &Timeline, index: usize, display: &ViewState, replays_left: &mut u32) -> String {
+fn diagram(timeline: &Timeline, index: usize, display: &ViewState, replays_left: &mut u32) -> Option<String> {
     let from_log = diagram_from_log(timeline, index);
-    if !from_log.is_empty() || *replays_left == 0 || timeline.run().steps() > MAX_REPLAY_STEPS {
+    if from_log.is_some() || *replays_left == 0 || timeline.run().steps() > MAX_REPLAY_STEPS {
         return from_log;
     }
-    let Some((moment, _)) = links::to_violation(timeline, index, display.clone()) else { return from_log };
+    let (moment, _) = links::to_violation(timeline, index, display.clone())?;
     *replays_left -= 1;
-    Timeline::at_moment(moment.document.clone(), &moment).map_or(from_log, |replay| diagram_from_log(&replay, index))
+    diagram_from_log(&Timeline::at_moment(moment.document.clone(), &moment).ok()?, index)
 }
 
-/// Draws the last messages before a violation that involve its nodes. The result is empty if the log has none.
-fn diagram_from_log(timeline: &Timeline, index: usize) -> String {
-    let Some(violation) = timeline.run().violations().get(index) else { return String::new() };
+/// Draws the last messages before a violation that involve its nodes, if the log has any.
+fn diagram_from_log(timeline: &Timeline, index: usize) -> Option<String> {
+    let violation = timeline.run().violations().get(index)?;
     let log = timeline.log();
     let evidence = violation.evidence.iter().chain([&violation.record]).filter_map(|id| log.get(*id));
     let mut nodes: Vec<NodeId> = evidence.clone().flat_map(participants).chain([violation.node]).collect();
@@ -122,11 +126,10 @@ fn diagram_from_log(timeline: &Timeline, index: usize) -> String {
     records.compact_sort_by_key(|record| record.id);
     records.dedup_by_key(|record| record.id);
     if !records.iter().any(|record| is_message(&record)) {
-        return String::new();
+        return None;
     }
     let run = timeline.run();
-    let excerpt = ExportInput::new(&records, &run.world, &run.metrics, "", Time::ZERO);
-    format!("\nEvents before the violation:\n\n```mermaid\n{}```\n", mermaid(&excerpt))
+    Some(mermaid(&ExportInput::new(&records, &run.world, &run.metrics, "", Time::ZERO)))
 }
 
 /// Returns a record's node and, for a message, the other end.

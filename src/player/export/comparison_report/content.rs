@@ -2,6 +2,7 @@
 
 use crate::editor::DEFAULT_TITLE;
 use crate::link::{self, BaselineRun, FOLLOW_VIEW, SelectedItem, ViewState};
+use crate::player::export::blocks::{Block, Highlight, Link, MAX_HIGHLIGHTS, Report};
 use crate::player::export::table::{Table, TableRow};
 use crate::player::queries::comparison::{TIME_TO_RECOVER, compare_verdicts, latency_metric, property_title};
 use crate::player::queries::differences::{differences, written_settings};
@@ -11,9 +12,8 @@ use crate::player::text::translated;
 use crate::timeline::{Cursor, Timeline};
 
 use super::cause::Example;
-use super::{Block, Highlight, Link, Report, Snapshot, events, figures};
+use super::{Snapshot, events, figures};
 
-pub const MAX_HIGHLIGHTS: usize = 3;
 /// The number of changes, and of rows of settings, that are listed. The link has the rest.
 const MAX_LISTED: usize = 80;
 
@@ -164,15 +164,10 @@ fn assumptions(sides: [&Timeline; 2]) -> Vec<Block> {
 }
 
 fn reproduction([a, b]: [&Timeline; 2], url: &str, example: Option<Link>) -> Vec<Block> {
-    let mut blocks = Vec::new();
-    let is_fragment = url.starts_with('#');
-    if let Some(example) = example {
-        blocks.extend(is_fragment.then(|| Block::Paragraph(example.label.clone())));
-        blocks.push(Block::Link(example));
-    }
+    let mut blocks: Vec<Block> = example.into_iter().flat_map(Link::into_blocks).collect();
     let seeds = tr!("The link replays both runs exactly: A with seed {}, and B with seed {}.", a.seed(), b.seed());
     blocks.push(Block::Paragraph(seeds));
-    if is_fragment {
+    if url.starts_with('#') {
         blocks.push(Block::Note(tr!("Append it to the address of a Faultline site, or pass it to faultline compare.")));
     }
     blocks.push(Block::Link(Link { label: tr!("Open the comparison in Faultline"), url: url.to_owned() }));

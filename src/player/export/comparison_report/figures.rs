@@ -1,6 +1,7 @@
 //! The figures of a report, each as a drawing and as Mermaid source. Lengths are in pixels.
 
 use crate::editor::mermaid::to_mermaid;
+use crate::player::export::blocks::{CONTENT_WIDTH, Figure, Report};
 use crate::player::export::paired_image::{NODE_HEIGHT, draw_canvas, draw_name};
 use crate::player::export::paired_plot::{SIDE_PENS, draw_plot, legend};
 use crate::player::export::sheet::Sheet;
@@ -16,9 +17,6 @@ use crate::sim::{Micros, Time, fixed};
 use crate::timeline::Timeline;
 use crate::views::Rect;
 
-use super::Report;
-
-pub const CONTENT_WIDTH: f32 = 840.0;
 const MAX_TABLE_ROWS: usize = 15;
 const CHART_SIZE: (f32, f32) = (410.0, 190.0);
 /// A canvas has a row for every few nodes, within these heights.
@@ -26,16 +24,6 @@ const NODES_PER_ROW: f32 = 2.0;
 const CANVAS_HEIGHTS: (f32, f32) = (290.0, 560.0);
 /// How long after the first fault the canvases are drawn, so that its effects have spread.
 const SPREAD_TIME: Micros = Micros::secs(10);
-
-pub struct Figure {
-    /// What the figure shows, for screen readers and Markdown.
-    pub caption: String,
-    pub size: (f32, f32),
-    pub list: DisplayList,
-    pub mermaid: String,
-    /// Replaces a Mermaid chart whose lines have gaps, which it cannot draw.
-    pub table: Option<Table>,
-}
 
 /// Returns a time during the first scheduled fault, or else the middle of the run.
 pub fn time_to_draw(sides: [&Timeline; 2]) -> Time {

@@ -1,90 +1,21 @@
-//! The report of a comparison. `content` writes it as a list of blocks, which `markdown`, `html` and `image` lay out.
+//! The report of a comparison. `content` writes it as a list of blocks.
 
 mod cause;
 mod content;
 mod events;
 mod figures;
 mod gauges;
-mod html;
-mod image;
-mod markdown;
 
 use std::rc::Rc;
 
 use crate::player::parts::Analysis;
 use crate::player::queries::outcome::Outcome;
 use crate::scenario::Problem;
-use crate::scene::Theme;
 use crate::sim::Time;
 
-use super::table::Table;
+use super::blocks::{Figure, Report};
 use cause::Cause;
-use figures::Figure;
 use gauges::GaugeHistory;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReportFormat {
-    Html,
-    Markdown,
-    Png,
-    Svg,
-}
-
-impl ReportFormat {
-    pub const ALL: [ReportFormat; 4] = [Self::Html, Self::Markdown, Self::Png, Self::Svg];
-
-    pub fn extension(self) -> &'static str {
-        match self {
-            Self::Html => "html",
-            Self::Markdown => "md",
-            Self::Png => "png",
-            Self::Svg => "svg",
-        }
-    }
-}
-
-/// A finished report. Its texts are plain, and each format escapes them.
-pub struct Report {
-    title: String,
-    blocks: Vec<Block>,
-    /// The address of the comparison. It is only a fragment if the simulator's address is unknown.
-    url: String,
-}
-
-impl Report {
-    /// The theme of the files, which are printed and pasted into documents.
-    pub const THEME: Theme = Theme::Light;
-}
-
-enum Block {
-    Heading(String),
-    Paragraph(String),
-    /// Small print.
-    Note(String),
-    List(Vec<String>),
-    /// The largest changes.
-    Highlights(Vec<Highlight>),
-    Table(Table),
-    /// A run's canvas, at full width.
-    Design(Box<Figure>),
-    /// Charts, two in a row.
-    Charts(Vec<Figure>),
-    Link(Link),
-}
-
-struct Link {
-    label: String,
-    /// Only a fragment if the simulator's address is unknown.
-    url: String,
-}
-
-struct Highlight {
-    name: String,
-    /// The value in A, an arrow, and the value in B.
-    values: String,
-    change: String,
-    is_better: bool,
-}
 
 /// Simulates the runs of a report, a little at a time.
 pub struct ReportBuilder {

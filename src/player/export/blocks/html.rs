@@ -4,8 +4,7 @@ use crate::player::export::table::Table;
 use crate::scene::svg::{self, Escaped, FONTS};
 use crate::scene::{ColorRole, Theme, View};
 
-use super::figures::Figure;
-use super::{Block, Highlight, Link, Report};
+use super::{Block, Figure, Highlight, Link, Report};
 
 const STYLE: &str = include_str!("report.css");
 /// The variables of the style sheet, which the app defines too.
@@ -50,6 +49,7 @@ impl Report {
                 Block::Charts(charts) => {
                     division("report-charts", charts.iter().map(|chart| figure(chart, theme)).collect())
                 }
+                Block::Diagram(source) => element("pre", source),
                 Block::Link(Link { url, .. }) if url.starts_with('#') => element("code", url),
                 Block::Link(Link { label, url }) => {
                     format!("<p><a href=\"{}\" target=\"_blank\">{}</a></p>", Escaped(url), Escaped(label))

@@ -4,8 +4,7 @@ use crate::link;
 use crate::player::export::markdown::{MarkdownText, escape_link_destination};
 use crate::player::export::table::Table;
 
-use super::figures::Figure;
-use super::{Block, Highlight, Link, Report};
+use super::{Block, Figure, Highlight, Link, Report};
 
 impl Report {
     pub fn markdown(&self) -> String {
@@ -29,6 +28,7 @@ impl Report {
                     let legend = tr!("A is brown and B is blue. In a table, a dash is an interval without samples.");
                     format!("{legend}\n\n{}", charts.iter().map(figure).collect::<Vec<_>>().join("\n"))
                 }
+                Block::Diagram(source) => diagram(source),
                 Block::Link(Link { url, .. }) if url.starts_with('#') => format!("```text\n{url}\n```\n"),
                 Block::Link(Link { label, url }) => {
                     format!("[{}]({})\n", MarkdownText(label), escape_link_destination(&link::for_markdown(url)))
@@ -43,8 +43,12 @@ fn highlight(Highlight { name, values, change, .. }: &Highlight) -> String {
     format!("- **{}**: {values} ({change})\n", MarkdownText(name))
 }
 
+fn diagram(source: &str) -> String {
+    format!("```mermaid\n{source}```\n")
+}
+
 fn figure(figure: &Figure) -> String {
-    let content = figure.table.as_ref().map_or_else(|| format!("```mermaid\n{}```\n", figure.mermaid), table);
+    let content = figure.table.as_ref().map_or_else(|| diagram(&figure.mermaid), table);
     format!("### {}\n\n{content}", MarkdownText(&figure.caption))
 }
 

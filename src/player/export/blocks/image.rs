@@ -7,9 +7,7 @@ use crate::scene::svg::{self, Escaped};
 use crate::scene::{ColorRole, DisplayList, Pen, Point, View};
 use crate::views::Rect;
 
-use super::content::MAX_HIGHLIGHTS;
-use super::figures::{CONTENT_WIDTH, Figure};
-use super::{Block, Highlight, Link, Report};
+use super::{Block, CONTENT_WIDTH, Figure, Highlight, Link, MAX_HIGHLIGHTS, Report};
 
 const MARGIN: f32 = 40.0;
 const GAP: f32 = 10.0;
@@ -75,6 +73,7 @@ impl Report {
                     draw_border(sheet.list, area);
                 }
                 Block::Charts(charts) => charts.chunks(2).for_each(|row| draw_chart_row(&mut sheet, row)),
+                Block::Diagram(source) => source.lines().for_each(|line| sheet.paragraph(line, Font::NOTE, 0.0)),
                 Block::Link(link) => draw_link(&mut sheet, link),
             }
         }
