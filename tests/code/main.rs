@@ -13,6 +13,7 @@ mod course;
 mod editor;
 mod grade;
 mod maelstrom;
+mod modules;
 mod nodes;
 #[cfg(unix)]
 mod processes;

@@ -10,7 +10,7 @@ use crate::scenario::{Code, MAX_LIST_LEN, Problem};
 use super::imports;
 
 const MAX_PROGRAM_MB: u64 = 8;
-/// The endings that an import may omit, in the order in which the module loader tries them.
+/// The endings that an import may omit, in the order in which `js/env/resolve.cjs` tries them.
 const OMITTED_ENDINGS: [&str; 11] =
     ["", ".js", ".mjs", ".cjs", ".json", "/index.js", "/index.mjs", "/index.cjs", "/index.json", ".ts", "/index.ts"];
 const OTHER_LANGUAGES: [&str; 5] = ["py", "go", "rs", "rb", "java"];
@@ -169,6 +169,9 @@ fn resolve(importer: &Path, specifier: &str) -> Option<(Vec<PathBuf>, PathBuf)> 
     }
     let is_folder = matches!(specifier.rsplit('/').next(), Some("" | "." | ".."));
     let found = complete(&if is_folder { path.join("index") } else { path.clone() });
+    // TypeScript imports `a.ts` as `a.js`.
+    let found =
+        found.or_else(|| Some(path.with_extension("ts")).filter(|ts| specifier.ends_with(".js") && ts.is_file()));
     // A file of that name precedes the folder's `main`, which precedes its index.
     let is_file = found.as_ref().is_some_and(|file| file.parent() != Some(&path));
     match declared_main(&path).filter(|main| !is_file && !main.components().any(|part| part == Component::ParentDir)) {

@@ -5,10 +5,10 @@ const { BUILTINS, NODE_MODULES } = require("./builtins.cjs");
 const { nextTick, rejections } = require("./loop.cjs");
 const path = require("./path.cjs");
 const { process } = require("./process.cjs");
+const { findModule } = require("./resolve.cjs");
 const { locateError, origins, programFiles } = require("./stack.cjs");
 const { BUNDLE_ADVICE, unsupported } = require("./unsupported.cjs");
 
-const SUFFIXES = ["", ".js", ".mjs", ".cjs", ".json", "/index.js", "/index.mjs", "/index.cjs", "/index.json", ".ts", "/index.ts"];
 /** Only a file that does not compile as CommonJS is searched for this. */
 const ES_SYNTAX = /(^|[;}/])\s*(import\s*[\w${*"']|export\b\s*[\w{*])|\bimport\.meta\b|\bawait\b/m;
 /** How generated ES modules reach the object `bridge`. */
@@ -38,22 +38,9 @@ Object.defineProperty(globalThis, Symbol.for("faultline.modules"), { value: brid
 /** @param {string} base @param {string} specifier */
 function resolve(base, specifier) {
   if (!/^(\.\.?(\/|$)|\/|file:)/.test(specifier)) return resolveBuiltin(specifier);
-  const target = path.resolve(base, "..", specifier.replace(/^file:/, ""));
-  const complete = (/** @type {string} */ stem) => SUFFIXES.map((suffix) => stem + suffix);
-  // A file of that name precedes the folder's `main`, which precedes its index.
-  const asFile = complete(target).filter((candidate) => !candidate.startsWith(`${target}/`));
-  const declared = declaredMain(target);
-  const candidates = [...asFile, ...(declared ? complete(declared) : []), ...complete(target), target.replace(/js$/, "ts")];
-  const name = candidates.map((candidate) => candidate.replace(/^\/+/, "")).find((candidate) => files.has(candidate));
+  const name = findModule(files, base, specifier.replace(/^file:/, ""));
   if (!name) throw Object.assign(new Error(`Cannot find module '${specifier}'`), { code: "MODULE_NOT_FOUND" });
   return name;
-}
-
-/** Returns the path that a folder's package.json names as `main`. @param {string} folder */
-function declaredMain(folder) {
-  const manifest = `${folder}/package.json`.replace(/^\/+/, "");
-  const declared = files.has(manifest) && load(manifest)?.main;
-  return typeof declared === "string" ? path.resolve(folder, declared) : undefined;
 }
 
 /** @param {string} specifier */
@@ -62,7 +49,7 @@ function resolveBuiltin(specifier) {
   if (Object.hasOwn(BUILTINS, name)) return `node:${name}`;
   if (name !== specifier || NODE_MODULES.test(name)) throw unsupported(`the module node:${name}`);
   if (/^(https?|jsr|npm):/.test(name)) throw unsupported(`the Deno import "${name}"`);
-  const isFile = SUFFIXES.some((suffix) => files.has(name + suffix));
+  const isFile = findModule(files, "", name);
   throw Object.assign(
     unsupported(`the npm package "${name}"`, isFile ? `For your own file, write "./${name}".` : BUNDLE_ADVICE),
     {

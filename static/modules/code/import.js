@@ -1,5 +1,6 @@
 // Turns dropped or picked files into a program.
 
+import { findDeclaredMain, findModule } from "../../../src/js/env/resolve.cjs";
 import { tr } from "./dom.js";
 
 /** @import { Code } from "./model" */
@@ -121,11 +122,13 @@ async function readText({ path, file }) {
  */
 function guessEntry(scripts, files, scenario, current) {
   const stem = (/** @type {string} */ path) => path.replace(/^.*\//, "").replace(SCRIPT, "");
-  const imports = Object.values(files).flatMap((text) => [...text.matchAll(/(?:require|import|from)[\s(]*["'](\.[^"'\n]*)/g)]);
-  const imported = new Set(imports.map((match) => stem(match[1])));
-  const isLibrary = (/** @type {string} */ path) => imported.has(stem(path)) || /^(export |module\.exports|exports\.)/m.test(files[path]);
+  const byPath = new Map(Object.entries(files));
+  const importsOf = (/** @type {string} */ path) =>
+    [...files[path].matchAll(/(?:require|import|from)[\s(]*["'](\.[^"'\n]*)/g)].map((match) => findModule(byPath, path, match[1]));
+  const imported = new Set(Object.keys(files).flatMap(importsOf));
+  const isLibrary = (/** @type {string} */ path) => imported.has(path) || /^(export |module\.exports|exports\.)/m.test(files[path]);
   if (current && (scripts.includes(current) || scripts.every(isLibrary))) return current;
-  const declared = /"main"\s*:\s*"(?:\.\/)?([^"]+)"/.exec(files["package.json"] ?? "")?.[1];
+  const declared = findDeclaredMain(byPath);
   const topics = scenario.split("-").filter((word) => word !== "write");
   /** @type {((path: string) => boolean)[]} From the strongest sign to the weakest. */
   const signs = [

@@ -19,8 +19,8 @@ macro_rules! environment {
 
 const ENVIRONMENT: &[(&str, &str)] = environment!(
     "assert" "boot" "buffer" "builtins" "chunks" "clone" "collate" "console" "costs" "crypto" "date" "disk" "equal" "events" "failure"
-    "faultline-node" "globals" "inspect" "loop" "math" "modules" "output" "path" "process" "random" "readline" "stack"
-    "state" "timers" "turn" "unsupported" "util"
+    "faultline-node" "globals" "inspect" "loop" "math" "modules" "output" "path" "process" "random" "readline" "resolve"
+    "stack" "state" "timers" "turn" "unsupported" "util"
 );
 
 /// Connects a new context to the host, and starts the environment in it.
