@@ -21,7 +21,8 @@ impl Player {
     }
 
     pub(super) fn pacer(&self) -> Pacer {
-        let is_animated = self.playing() && !self.late() && !self.seeker.is_seeking() && !self.search.is_running();
+        let is_animated =
+            self.playing() && !self.late() && !self.state.seeker.is_seeking() && !self.search.is_running();
         Pacer::new(self.clock.filter(|_| self.has_code()), is_animated)
     }
 
@@ -50,7 +51,7 @@ impl Player {
     /// Returns whether the scenario was opened at its start, as opposed to at a shared moment.
     #[cfg(target_arch = "wasm32")]
     pub(in crate::player) fn is_untouched(&self) -> bool {
-        self.is_pristine && !self.is_modified
+        self.is_pristine && !self.state.is_modified
     }
 
     pub(in crate::player) fn workspace(&self) -> &Workspace {
@@ -96,7 +97,7 @@ impl Player {
     }
 
     fn pause_at(&mut self, at: Time) {
-        self.playback.stop(&mut self.timeline);
+        self.state.playback.stop(&mut self.timeline);
         self.seek(at);
     }
 
@@ -124,7 +125,7 @@ impl Player {
     }
 
     fn start_run(&mut self, run: BaselineRun) {
-        (self.is_modified, self.is_pristine, self.previous_run) = (!run.actions.is_empty(), false, None);
+        (self.state.is_modified, self.is_pristine, self.previous_run) = (!run.actions.is_empty(), false, None);
         self.notices.dismiss_by_button(|action| *action == Action::Return);
         self.notices.clear_transient();
         match build_timeline(run) {
@@ -155,7 +156,7 @@ impl Player {
             Ok(check) => self.workspace.check = CheckState::Running(Box::new(check)),
             Err(problem) => self.notices.warn(problem.to_string()),
         }
-        self.playback.stop(&mut self.timeline);
+        self.state.playback.stop(&mut self.timeline);
     }
 
     /// Continues the check on many seeds for one frame. Returns whether there was work to do.
@@ -192,8 +193,8 @@ impl Player {
         self.workspace.original = Some(self.original_document());
         self.notices.clear_transient();
         self.replace_timeline(timeline);
-        self.playback.set_playing(false);
-        self.is_modified = true;
+        self.state.playback.set_playing(false);
+        self.state.is_modified = true;
         let headline = match failure.faults.len() {
             0..=MAX_LISTED_FAULTS => tr!("Seed {:x} fails. {}", moment.seed, failure.describe()),
             count => tr!("Seed {:x} fails after {count} faults, which the timeline marks.", moment.seed),
@@ -223,9 +224,9 @@ impl Player {
     pub(super) fn sync_workspace(&mut self) {
         let has_failed = self.has_code() && self.workspace.result.update(&self.timeline);
         if self.is_coding() {
-            self.announcer.skip_violations(&self.timeline);
+            self.state.announcer.skip_violations(&self.timeline);
             if has_failed {
-                self.playback.set_playing(false);
+                self.state.playback.set_playing(false);
             }
         }
     }

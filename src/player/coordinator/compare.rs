@@ -97,7 +97,7 @@ impl Player {
         self.pin(Some(own.as_ref().unwrap_or(&run)));
         run.settings.extend(step.compare.clone());
         self.rerun(run);
-        self.playback.play_forward(&mut self.timeline);
+        self.state.playback.play_forward(&mut self.timeline);
     }
 
     /// Replaces the current run with another of the same scenario, at the same time.
@@ -106,7 +106,7 @@ impl Player {
             Ok(timeline) => self.continue_with(timeline),
             Err(problem) => self.notices.warn(problem.to_string()),
         }
-        self.is_modified = true;
+        self.state.is_modified = true;
     }
 }
 

@@ -34,27 +34,27 @@ impl Player {
         let world = &self.timeline.run().world;
         match action {
             Action::Play => {
-                self.playback.set_playing(true);
+                self.state.playback.set_playing(true);
                 self.notices.clear_transient();
             }
-            Action::Pause => self.playback.set_playing(false),
+            Action::Pause => self.state.playback.set_playing(false),
             Action::Toggle => {
-                self.playback.toggle(&mut self.timeline);
-                if self.playback.is_playing() {
+                self.state.playback.toggle(&mut self.timeline);
+                if self.state.playback.is_playing() {
                     self.notices.clear_transient();
                 }
             }
-            Action::PlayBack => self.playback.reverse(&mut self.timeline),
-            Action::Speed(speed) => self.playback.set_speed(speed),
-            Action::Gear(delta) => self.playback.step_speed(delta),
+            Action::PlayBack => self.state.playback.reverse(&mut self.timeline),
+            Action::Speed(speed) => self.state.playback.set_speed(speed),
+            Action::Gear(delta) => self.state.playback.step_speed(delta),
 
             Action::StepOn => self.step_forward(),
             Action::StepBack => self.step_back(),
             Action::Seek(at) => self.seek(at),
-            Action::Skip(count) => self.seek(self.playback.skip_target(self.timeline.now(), count)),
+            Action::Skip(count) => self.seek(self.state.playback.skip_target(self.timeline.now(), count)),
             Action::LookFor(kind) => self.jump_target = kind,
             Action::Jump(forward) => self.jump(forward),
-            Action::Bookmark => self.bookmarks.toggle(self.timeline.now(), &mut self.notices),
+            Action::Bookmark => self.state.bookmarks.toggle(self.timeline.now(), &mut self.notices),
             Action::Break(action) => self.dispatch_breakpoint(&action),
             Action::Show(index) => {
                 if let Some(violation) = self.timeline.run().violations().get(index) {
@@ -71,7 +71,7 @@ impl Player {
             Action::Code(action) => on_code(self, action),
             Action::Hunt => {
                 if self.search.start(&self.timeline, &mut self.notices) {
-                    self.seeker.cancel(&mut self.timeline);
+                    self.state.seeker.cancel(&mut self.timeline);
                 }
             }
 
@@ -147,7 +147,7 @@ impl Player {
             Action::Lecture(enabled) => {
                 self.lesson.set_autoplay(enabled, &mut self.timeline);
                 if enabled {
-                    self.playback.play_forward(&mut self.timeline);
+                    self.state.playback.play_forward(&mut self.timeline);
                 }
             }
 
@@ -169,14 +169,14 @@ impl Player {
         let context = CommandContext {
             timeline: &self.timeline,
             time_bar_end: self.time_bar_end(),
-            seeking: self.seeker.is_seeking(),
+            seeking: self.state.seeker.is_seeking(),
             open_views: self.views.open(),
             own_link,
         };
         match Command::parse(name, argument, &context)? {
             Command::Dispatch(actions) => actions.into_iter().for_each(|action| self.dispatch_without_editor(action)),
             Command::Play => {
-                self.playback.set_forward(&mut self.timeline);
+                self.state.playback.set_forward(&mut self.timeline);
                 self.dispatch_without_editor(Action::Play);
             }
             Command::Seek(at) => {
@@ -196,7 +196,7 @@ impl Player {
                 link.shown.playing = playing;
                 self.load_link(*link)?;
                 // A link with a lead-in starts playing by itself.
-                self.playback.set_playing(playing && self.playing());
+                self.state.playback.set_playing(playing && self.playing());
             }
             Command::Load(link) => self.load_link(*link)?,
         }
@@ -249,7 +249,7 @@ impl Player {
     /// During a seek, rejects changes to the run and lets the playback controls cancel the seek. Returns whether that
     /// consumes the action.
     fn interrupt_seek(&mut self, action: &Action) -> bool {
-        if !self.seeker.is_seeking() {
+        if !self.state.seeker.is_seeking() {
             return false;
         }
         match action {
@@ -258,8 +258,8 @@ impl Player {
                 self.notices.info(text);
             }
             Action::Toggle | Action::StepOn | Action::StepBack | Action::PlayBack => {
-                self.seeker.cancel(&mut self.timeline);
-                self.playback.stop(&mut self.timeline);
+                self.state.seeker.cancel(&mut self.timeline);
+                self.state.playback.stop(&mut self.timeline);
             }
             _ => return false,
         }
@@ -347,10 +347,10 @@ impl Player {
     pub(super) fn try_perform(&mut self, sim_action: SimAction) -> Result<(), String> {
         self.check_comparable(&sim_action)?;
         let result = self.timeline.perform(sim_action.clone());
-        self.is_modified |= result.is_ok();
-        if result.is_ok() && self.playback.is_backward() {
+        self.state.is_modified |= result.is_ok();
+        if result.is_ok() && self.state.playback.is_backward() {
             // The next frame would rewind past the action.
-            self.playback.stop(&mut self.timeline);
+            self.state.playback.stop(&mut self.timeline);
         }
         self.sync();
         result?;
@@ -380,7 +380,7 @@ impl Player {
         self.sync();
         match pasted {
             Ok(nodes) => {
-                self.is_modified = true;
+                self.state.is_modified = true;
                 self.viewport.selection().select_added(nodes);
             }
             Err(reason) => self.notices.reject(&reason),
@@ -396,10 +396,10 @@ impl Player {
         if change.at != now {
             self.timeline.seek(Cursor { at: change.at, steps: None });
         }
-        self.playback.set_playing(false);
+        self.state.playback.set_playing(false);
         match self.timeline.perform(change.action.clone()) {
             Ok(()) => {
-                self.is_modified = true;
+                self.state.is_modified = true;
                 self.notices.info(change.confirmation(&self.timeline.run().world));
             }
             Err(reason) => self.notices.reject(&reason),
@@ -443,8 +443,8 @@ impl Player {
         self.notices.clear_transient();
         self.notices.info(notice);
         self.viewport.selection().drop_messages();
-        self.playback.reset_clock();
-        self.is_modified = true;
+        self.state.playback.reset_clock();
+        self.state.is_modified = true;
         self.replay_to(cursor);
     }
 }

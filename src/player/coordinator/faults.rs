@@ -43,7 +43,7 @@ impl Player {
         if let Err(error) = self.timeline.revise(schedule.actions, description) {
             return self.notices.reject(&error.to_string());
         }
-        self.is_modified = true;
+        self.state.is_modified = true;
         self.viewport.selection().drop_messages();
         self.start_seek(Cursor { at: now, steps: None });
     }

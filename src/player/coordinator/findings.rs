@@ -55,7 +55,7 @@ impl Player {
 
     /// Pauses, and starts to repeat both runs with several seeds. Frames continue the work.
     pub(super) fn repeat_comparison(&mut self) {
-        self.playback.stop(&mut self.timeline);
+        self.state.playback.stop(&mut self.timeline);
         let cursor = self.destination();
         if let Some(baseline) = &mut self.baseline {
             let (_, findings) = baseline.update_findings(&self.timeline);
@@ -65,7 +65,7 @@ impl Player {
 
     /// Continues the analysis for one frame. Returns whether there was work to do. A guided step has no table to fill.
     pub(super) fn advance_analysis(&mut self) -> bool {
-        let is_wanted = !self.is_guided() && !self.seeker.is_seeking();
+        let is_wanted = !self.is_guided() && !self.state.seeker.is_seeking();
         let pacer = self.pacer();
         let budget = if self.playing() { STEPS_WHILE_PLAYING } else { STEPS_WHILE_PAUSED };
         let Some(baseline) = self.baseline.as_mut().filter(|_| is_wanted) else { return false };

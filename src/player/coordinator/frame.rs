@@ -35,7 +35,7 @@ impl Player {
     fn advance(&mut self, seconds: f64) -> bool {
         let pacer = self.pacer();
         let mut changed = std::mem::take(&mut self.dirty);
-        if self.seeker.is_seeking() {
+        if self.state.seeker.is_seeking() {
             self.continue_seek();
             return true;
         }
@@ -54,7 +54,7 @@ impl Player {
             return false;
         }
         self.notices.age(elapsed);
-        if self.playback.is_backward() {
+        if self.state.playback.is_backward() {
             self.play_backward(seconds);
             return true;
         }
@@ -63,16 +63,16 @@ impl Player {
             let until = self.frame_end(seconds);
             let until = self.lesson.limit_frame(now, until);
             let (until, had_outcome) = (self.guide.limit_frame(&self.timeline, until), self.has_outcome());
-            if let Some(playing) = self.seeker.finish_lead_in(until, &self.timeline) {
-                self.playback.reset_clock();
-                self.playback.set_playing(playing);
+            if let Some(playing) = self.state.seeker.finish_lead_in(until, &self.timeline) {
+                self.state.playback.reset_clock();
+                self.state.playback.set_playing(playing);
                 self.continue_seek();
                 return true;
             }
             let pause = self.workspace_pause().filter(|pause| *pause <= until);
-            self.playback.advance(&mut self.timeline, pause.unwrap_or(until), pacer);
+            self.state.playback.advance(&mut self.timeline, pause.unwrap_or(until), pacer);
             if pause == Some(self.timeline.now()) {
-                self.playback.set_playing(false);
+                self.state.playback.set_playing(false);
                 // The frame may have ended between two steps of that microsecond.
                 self.replay_to(Cursor { at: self.timeline.now(), steps: None });
             }
@@ -94,12 +94,12 @@ impl Player {
     /// Continues a seek without playing, for an embed that is off screen. Returns whether the seek is still in
     /// progress.
     pub fn advance_seek(&mut self) -> bool {
-        if self.seeker.is_seeking() {
+        if self.state.seeker.is_seeking() {
             self.continue_seek();
         } else {
             self.advance_baseline();
         }
-        self.is_baseline_behind() || self.seeker.is_seeking()
+        self.is_baseline_behind() || self.state.seeker.is_seeking()
     }
 
     /// Brings the parts up to date after the run or the cursor has changed.
@@ -110,15 +110,15 @@ impl Player {
         self.sync_workspace();
         self.sync_story();
         let world = &self.timeline.run().world;
-        let seeking = self.seeker.is_seeking();
+        let seeking = self.state.seeker.is_seeking();
         self.views.follow_cursor();
         self.viewport.sync(world);
         if !seeking {
             self.lesson.record_completed(&self.timeline);
         }
-        self.announcer.update(&self.timeline, seeking, self.viewport.selection(), &mut self.notices);
-        if let Some(reason) = world.halted().filter(|_| self.playback.is_playing()) {
-            self.playback.set_playing(false);
+        self.state.announcer.update(&self.timeline, seeking, self.viewport.selection(), &mut self.notices);
+        if let Some(reason) = world.halted().filter(|_| self.state.playback.is_playing()) {
+            self.state.playback.set_playing(false);
             self.notices.warn(tr!("The run halted: {reason}."));
         }
     }
@@ -135,7 +135,7 @@ impl Player {
             && !self.is_following()
             && self.timeline.now() >= self.time_bar_end()
         {
-            self.playback.set_playing(false);
+            self.state.playback.set_playing(false);
             self.notices.info(NO_MORE_EVENTS);
             return false;
         }
@@ -144,25 +144,25 @@ impl Player {
 
     fn play_backward(&mut self, seconds: f64) {
         let now = self.timeline.now();
-        let to = Time(now.0.saturating_sub(self.playback.tick(seconds).0));
+        let to = Time(now.0.saturating_sub(self.state.playback.tick(seconds).0));
         if to < now {
             self.timeline.seek(Cursor { at: to, steps: None });
         }
         if to == Time::ZERO {
-            self.playback.stop(&mut self.timeline);
+            self.state.playback.stop(&mut self.timeline);
         }
         self.sync();
     }
 
     fn pause_at_breakpoint(&mut self) {
         if self.breakpoints.record_hit(&self.timeline, &mut self.notices) {
-            self.playback.set_playing(false);
-            self.playback.reset_clock();
+            self.state.playback.set_playing(false);
+            self.state.playback.reset_clock();
         }
     }
 
     pub(super) fn step_forward(&mut self) {
-        self.playback.stop(&mut self.timeline);
+        self.state.playback.stop(&mut self.timeline);
         if !self.timeline.step() {
             self.notices.info(NO_MORE_EVENTS);
         }
@@ -170,7 +170,7 @@ impl Player {
     }
 
     pub(super) fn step_back(&mut self) {
-        self.playback.stop(&mut self.timeline);
+        self.state.playback.stop(&mut self.timeline);
         self.timeline.step_back();
         self.sync();
     }
@@ -181,7 +181,7 @@ impl Player {
     }
 
     pub(super) fn seek_unclamped(&mut self, at: Time) {
-        self.playback.reset_clock();
+        self.state.playback.reset_clock();
         self.lesson.cancel_demo();
         self.notices.clear_transient();
         self.start_seek(Cursor { at, steps: None });
@@ -189,30 +189,31 @@ impl Player {
 
     /// Seeks to a cursor from the nearest snapshot.
     pub(super) fn start_seek(&mut self, cursor: Cursor) {
-        self.seeker.start(cursor, &mut self.timeline);
+        self.state.seeker.start(cursor, &mut self.timeline);
         self.continue_seek();
     }
 
     pub(super) fn seek_violation(&mut self, violation: Violation) {
         let at = Announcer::time_to_show(&violation, &self.timeline);
-        self.playback.stop(&mut self.timeline);
-        self.announcer.await_violation(violation);
+        self.state.playback.stop(&mut self.timeline);
+        self.state.announcer.await_violation(violation);
         self.seek(at);
     }
 
     /// Simulates from the timeline's current position up to a cursor.
     pub(super) fn replay_to(&mut self, cursor: Cursor) {
-        self.seeker.resume(cursor, &self.timeline);
+        self.state.seeker.resume(cursor, &self.timeline);
         self.continue_seek();
     }
 
     pub(super) fn jump(&mut self, forward: bool) {
-        self.playback.stop(&mut self.timeline);
+        self.state.playback.stop(&mut self.timeline);
         self.notices.clear_transient();
-        match Stops::new(&self.timeline, &self.bookmarks, &self.breakpoints).plan_jump(self.jump_target, forward) {
+        match Stops::new(&self.timeline, &self.state.bookmarks, &self.breakpoints).plan_jump(self.jump_target, forward)
+        {
             Ok(JumpPlan::To(at)) => self.seek(at),
             Ok(JumpPlan::Scan(limit)) => {
-                self.seeker.start_scan(self.jump_target, limit, &mut self.timeline);
+                self.state.seeker.start_scan(self.jump_target, limit, &mut self.timeline);
                 self.continue_seek();
             }
             Err(reason) => self.notices.info(reason),
@@ -222,7 +223,13 @@ impl Player {
     /// Advances the seek in progress, if there is one, by one frame's step budget.
     pub(super) fn continue_seek(&mut self) {
         let pacer = self.pacer();
-        match self.seeker.advance(&mut self.timeline, &self.bookmarks, &self.breakpoints, &mut self.notices, pacer) {
+        match self.state.seeker.advance(
+            &mut self.timeline,
+            &self.state.bookmarks,
+            &self.breakpoints,
+            &mut self.notices,
+            pacer,
+        ) {
             None => {}
             Some(SeekOutcome::Pending | SeekOutcome::Done) => self.sync(),
             Some(SeekOutcome::Passed(at)) => self.seek(at),
@@ -234,7 +241,7 @@ impl Player {
                 // The actions in a link do not complete tasks for the user who opens it.
                 self.lesson.count_from_now(&mut self.timeline);
                 self.sync();
-                self.seeker.arrive(arrival, &self.timeline, self.viewport.selection(), &mut self.notices);
+                self.state.seeker.arrive(arrival, &self.timeline, self.viewport.selection(), &mut self.notices);
             }
         }
     }
@@ -247,14 +254,14 @@ impl Player {
                     self.restart();
                     self.notices.info("Restarted the run for this task. The previous run is kept as a branch.");
                 }
-                self.playback.speed_up_to_fit(delay, MAX_DEMO_DELAY_SECONDS);
-                self.playback.play_forward(&mut self.timeline);
+                self.state.playback.speed_up_to_fit(delay, MAX_DEMO_DELAY_SECONDS);
+                self.state.playback.play_forward(&mut self.timeline);
                 self.lesson.start_demo(task, self.timeline.now() + delay);
                 self.perform_demo_actions();
             }
             Some(DemoPlan::Replay(at)) => {
                 self.seek(Time(at.0.saturating_sub((REPLAY_LEAD_SECONDS * self.speed() * 1e6) as u64)));
-                self.playback.play_forward(&mut self.timeline);
+                self.state.playback.play_forward(&mut self.timeline);
             }
             None => {}
         }

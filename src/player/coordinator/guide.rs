@@ -9,7 +9,7 @@ use crate::scene::Focus;
 use crate::sim::{Micros, Value};
 use crate::timeline::{Cursor, Moment, ScriptRunner, StepStart};
 
-use super::Player;
+use super::{Player, RunState};
 
 /// Where the reader is in the open step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +57,7 @@ impl Player {
 
     /// Returns the contents of a plain link to the open step, if that is all it takes to restore the guided screen.
     pub fn untouched_step(&self) -> Option<(Moment, ViewState)> {
-        let is_untouched = self.is_guided() && !self.is_modified && self.step_phase() == StepPhase::Asking;
+        let is_untouched = self.is_guided() && !self.state.is_modified && self.step_phase() == StepPhase::Asking;
         let step = (self.lesson.step() > 0).then_some(self.lesson.step() as u32 + 1);
         is_untouched.then(|| (Moment::start_of(self.timeline.document()), ViewState { step, ..ViewState::default() }))
     }
@@ -127,24 +127,16 @@ impl Player {
         if !self.timeline.reader_actions().is_empty() {
             self.previous_run = Some(self.save_run());
         }
+        let is_holding = step.starts_paused() || self.view().reduced_motion || start.pause_at == Some(step.start());
         self.baseline = None;
+        self.is_pristine = false;
         self.install_timeline(start.timeline);
         self.lesson.open_step(index, &mut self.timeline);
-        self.seeker = Default::default();
-        self.bookmarks = Default::default();
-        self.announcer.reset(&mut self.notices);
-        self.announcer.skip_past(&self.timeline);
-        self.notices.clear_transient();
-        self.viewport.selection().clear();
-        self.viewport.start_over(&document);
-        self.playback.reset_clock();
-        self.playback.set_default_speed(step.speed(&document));
-        self.playback.set_automatic();
-        self.playback.play_forward(&mut self.timeline);
-        let is_holding = step.starts_paused() || self.view().reduced_motion || start.pause_at == Some(step.start());
-        self.playback.set_playing(!is_holding);
+        self.state =
+            RunState { is_modified: !changes.is_empty(), ..RunState::at_step(step, &self.timeline, !is_holding) };
         self.guide.begin(step, Attempt { pause_at: start.pause_at, is_holding, ..Attempt::default() });
-        (self.is_modified, self.is_pristine) = (!changes.is_empty(), false);
+        self.notices.clear_for_step();
+        self.viewport.start_over(&document);
         self.sync();
         true
     }
@@ -228,7 +220,7 @@ impl Player {
     }
 
     fn start_script(&mut self, runner: ScriptRunner) {
-        self.seeker.cancel(&mut self.timeline);
+        self.state.seeker.cancel(&mut self.timeline);
         // The action belongs where the step waits for it, however early or late the button is pressed.
         let is_untouched = self.timeline.reader_actions().is_empty();
         let start = self
@@ -240,7 +232,7 @@ impl Player {
         let attempt = &mut self.guide.attempt;
         (attempt.runner, attempt.is_holding, attempt.is_watching) = (runner, false, false);
         self.viewport.selection().clear();
-        self.playback.play_forward(&mut self.timeline);
+        self.state.playback.play_forward(&mut self.timeline);
         self.perform_script();
         self.sync();
     }
@@ -248,14 +240,14 @@ impl Player {
     fn perform_script(&mut self) {
         while let Some(action) = self.guide.next_scripted_action(&self.timeline) {
             // An action that is not possible yet is tried again.
-            self.is_modified |= self.timeline.act(action).is_ok();
+            self.state.is_modified |= self.timeline.act(action).is_ok();
         }
     }
 
     /// Resumes a run that the lesson has paused, after the reader has acted on it.
     pub(super) fn release_hold(&mut self) {
         if std::mem::take(&mut self.guide.attempt.is_holding) {
-            self.playback.play_forward(&mut self.timeline);
+            self.state.playback.play_forward(&mut self.timeline);
         }
         if self.is_guided() {
             self.viewport.selection().clear();
@@ -273,7 +265,7 @@ impl Player {
         if is_at_pause && self.step_phase() == StepPhase::Asking && !self.guide.attempt.is_holding
             || !had_outcome && self.has_outcome()
         {
-            self.playback.set_playing(false);
+            self.state.playback.set_playing(false);
             self.guide.attempt.is_holding = true;
         }
         self.repeat_while_thinking();
@@ -283,7 +275,7 @@ impl Player {
     fn repeat_while_thinking(&mut self) {
         let Some(step) = self.guided_step().filter(|step| step.result.is_some()) else { return };
         let thinking = Micros::from_f64(MAX_THINKING_SECONDS * step.speed(self.timeline.document()) * 1e6);
-        let (start, is_waiting) = (step.start(), self.step_phase() == StepPhase::Asking && !self.is_modified);
+        let (start, is_waiting) = (step.start(), self.step_phase() == StepPhase::Asking && !self.state.is_modified);
         if is_waiting && self.is_guided() && self.timeline.now() > start + thinking {
             self.timeline.seek(Cursor { at: start, steps: None });
         }
@@ -330,7 +322,7 @@ impl Player {
             experiment.other_actions().is_empty() && experiment.outcome().is_none_or(|_| self.guide.attempt.is_holding)
         };
         if screen.is_some() && self.timeline.run().experiment().is_some_and(is_planned) {
-            self.announcer.skip_violations(&self.timeline);
+            self.state.announcer.skip_violations(&self.timeline);
         }
         self.viewport.set_focus(Focus { hidden, stacked, respaces, ..Focus::default() });
     }

@@ -15,6 +15,7 @@ mod frame;
 mod guide;
 mod open;
 mod replace;
+mod run_state;
 mod share_step;
 mod story;
 #[cfg(any(target_arch = "wasm32", test))]
@@ -49,11 +50,12 @@ use super::export::{links, report};
 use super::host::status::{self, EmbedStatus};
 use super::import::FetchedCatalog;
 use super::parts::{
-    Announcer, Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, Clock, EditorSession, Guide, LessonProgress,
-    LinkedViews, Narrator, Notice, Notices, Playback, SearchSession, Seeker, Viewport, Workspace, user_actions,
+    Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, Clock, EditorSession, Guide, LessonProgress, LinkedViews,
+    Narrator, Notice, Notices, SearchSession, Viewport, Workspace, user_actions,
 };
 use super::queries;
 use super::queries::step_panels::{PanelPlace, StepPanels};
+use run_state::RunState;
 
 /// A simulation run and the state of the UI around it.
 ///
@@ -64,8 +66,7 @@ pub struct Player {
     baseline: Option<Box<Baseline>>,
     /// The design from before its latest edits, which Compare offers as A.
     before_edits: Option<versions::PreviousVersion>,
-    playback: Playback,
-    seeker: Seeker,
+    state: RunState,
     search: SearchSession,
     viewport: Viewport,
     views: LinkedViews,
@@ -75,9 +76,7 @@ pub struct Player {
     workspace: Workspace,
     clock: Option<Clock>,
     notices: Notices,
-    announcer: Announcer,
     breakpoints: Breakpoints,
-    bookmarks: Bookmarks,
     /// The interval that an embed plays, if it has an end.
     clip: Option<Range<Time>>,
     clipboard: Clipboard,
@@ -91,8 +90,6 @@ pub struct Player {
     history_text: Option<Rc<str>>,
     /// The caption of exported images and animations.
     caption: String,
-    /// Whether the user has changed the run.
-    is_modified: bool,
     /// Whether the player was opened with nothing but a scenario and perhaps a lesson step.
     is_pristine: bool,
     /// Whether the link that opened it names a lesson step.
@@ -115,37 +112,37 @@ impl Player {
 
     /// Returns whether the user has changed the run.
     pub fn is_modified(&self) -> bool {
-        self.is_modified
+        self.state.is_modified
     }
 
     /// Returns whether playback is running, in either direction.
     pub fn playing(&self) -> bool {
-        self.playback.is_playing()
+        self.state.playback.is_playing()
     }
 
     /// Returns whether playback is reversed.
     pub fn backwards(&self) -> bool {
-        self.playback.is_backward()
+        self.state.playback.is_backward()
     }
 
     /// Returns the speed in simulated seconds per second.
     pub fn speed(&self) -> f64 {
-        self.playback.speed()
+        self.state.playback.speed()
     }
 
     /// Returns the speeds to offer, ascending. They include the scenario's default and the current speed.
     pub fn speeds(&self) -> Vec<f64> {
-        self.playback.speed_choices(self.timeline.document().speed)
+        self.state.playback.speed_choices(self.timeline.document().speed)
     }
 
     /// Returns whether playback is lagging: the simulation cannot keep up with the chosen speed.
     pub fn late(&self) -> bool {
-        self.playback.is_lagging()
+        self.state.playback.is_lagging()
     }
 
     /// Returns the end of the time bar, which covers every branch and bookmark.
     pub fn time_bar_end(&self) -> Time {
-        let end = self.bookmarks.time_bar_end(&self.timeline);
+        let end = self.state.bookmarks.time_bar_end(&self.timeline);
         let Some(step) = self.guided_step() else { return end };
         let expected = self.timeline.run().experiment().and_then(Experiment::expected_end).unwrap_or_default();
         let needed = self.timeline.reached().max(expected).max(step.start() + step.limit(self.timeline.document()));
@@ -177,12 +174,12 @@ impl Player {
 
     /// Returns the completed fraction, from 0 to 1, and the destination of the seek in progress.
     pub fn seek_progress(&self) -> Option<(f64, Time)> {
-        self.seeker.progress(self.timeline.now())
+        self.state.seeker.progress(self.timeline.now())
     }
 
     /// Returns the destination of the seek in progress, or else the cursor's time.
     pub fn destination(&self) -> Time {
-        self.seeker.destination().unwrap_or(self.timeline.now())
+        self.state.seeker.destination().unwrap_or(self.timeline.now())
     }
 
     /// Returns whether playback is running at, or seeking to, a time at or past the scenario's end.
@@ -192,7 +189,7 @@ impl Player {
 
     /// Returns the bookmarked times, ascending.
     pub fn bookmarks(&self) -> &[Time] {
-        self.bookmarks.as_slice()
+        self.state.bookmarks.as_slice()
     }
 
     /// Returns the breakpoints in the order in which they were added.
@@ -271,15 +268,15 @@ impl Player {
     /// Draws a linked view at a size in CSS pixels.
     pub fn draw_view(&mut self, kind: ViewKind, size: (f32, f32), list: &mut DisplayList) {
         match (kind, &mut self.baseline) {
-            (ViewKind::Pinned, Some(baseline)) => baseline.draw(size, self.viewport.view(), &self.playback, list),
+            (ViewKind::Pinned, Some(baseline)) => baseline.draw(size, self.viewport.view(), &self.state.playback, list),
             (ViewKind::Charts, Some(baseline)) => {
-                self.views.draw_charts(size, &self.timeline, Some(baseline.timeline()), &self.playback, list);
+                self.views.draw_charts(size, &self.timeline, Some(baseline.timeline()), &self.state.playback, list);
             }
             (ViewKind::State, _) => {
                 let panels = self.state_view();
                 self.views.draw_state(&panels, size, self.viewport.view(), list);
             }
-            _ => self.views.draw(kind, size, &self.timeline, &self.playback, self.viewport.view(), list),
+            _ => self.views.draw(kind, size, &self.timeline, &self.state.playback, self.viewport.view(), list),
         }
     }
 
@@ -379,7 +376,7 @@ impl Player {
         self.views.build_charts(
             &self.timeline,
             self.baseline.as_ref().map(|baseline| baseline.timeline()),
-            &self.playback,
+            &self.state.playback,
         )
     }
 }
@@ -476,11 +473,11 @@ impl Player {
     pub fn display_state(&self) -> ViewState {
         let display = links::display_state(
             &self.timeline,
-            &self.playback,
+            &self.state.playback,
             &self.viewport,
             &self.views,
             &self.lesson,
-            &self.bookmarks,
+            &self.state.bookmarks,
         );
         let views = display.views.into_iter().chain(self.guide_view_name().map(str::to_owned)).collect();
         ViewState { pinned: self.pinned().map(link::BaselineRun::from_timeline), views, ..display }
@@ -516,7 +513,7 @@ impl Player {
 
     /// Returns the status for an embed's host page, with the timeline marks between `since` and the cursor.
     pub fn embed_status(&self, since: Time) -> EmbedStatus {
-        status::status(&self.timeline, &self.playback, &self.viewport, since)
+        status::status(&self.timeline, &self.state.playback, &self.viewport, since)
     }
 
     /// Creates a file for download. Links in it start with `base_url`.
@@ -556,10 +553,10 @@ impl Player {
         let mut composer = self.image_composer(view, size);
         match self.pinned().zip(self.pair_composer(view, size)) {
             Some((pinned, mut pair)) => {
-                pair.draw([pinned, &self.timeline], &self.playback, list);
+                pair.draw([pinned, &self.timeline], &self.state.playback, list);
                 composer.draw_footer(&self.timeline, &mut list.over);
             }
-            None => composer.draw(&self.timeline, &self.playback, true, list),
+            None => composer.draw(&self.timeline, &self.state.playback, true, list),
         }
         composer.view()
     }
@@ -585,14 +582,14 @@ impl Player {
         let pinned = self.pinned().zip(self.pair_composer(spec.view, spec.size));
         let has_canvas = matches!(spec.view, None | Some(ViewKind::Both)) && spec.from < spec.to;
         let story = has_canvas.then(|| self.story_for_export(spec.from, spec.to)).flatten();
-        Ok(Animation::new(spec, &self.timeline, (self.playback.speed(), story), composer, pinned)?
+        Ok(Animation::new(spec, &self.timeline, (self.state.playback.speed(), story), composer, pinned)?
             .paced_by(self.pacer()))
     }
 
     /// Returns the built-in poster of a run that has just been opened. That of a paused lesson step has one frame.
     pub(crate) fn poster_spec(&self, size: (f32, f32)) -> AnimationSpec {
         let from = self.destination();
-        let is_narrated = self.playing() && self.can_narrate() && !self.playback.is_chosen();
+        let is_narrated = self.playing() && self.can_narrate() && !self.state.playback.is_chosen();
         let opening = is_narrated.then(|| self.plan_now(Goal::Passage(from))).flatten();
         let full_length = opening.map_or(from + playback_time(CLIP_SECONDS, self.speed()), |story| story.to);
         let pause = if self.playing() { self.guide.pending_pause(&self.timeline) } else { Some(from) };
@@ -625,7 +622,7 @@ impl Player {
         match self.start_report().map(|builder| builder?.finish(base_url)) {
             Some(Ok(report)) => report.markdown(),
             Some(Err(problem)) => problem.to_string(),
-            None => report::report(&self.timeline, &self.display_state(), base_url),
+            None => report::report(&self.timeline, &self.display_state(), base_url).markdown(),
         }
     }
 

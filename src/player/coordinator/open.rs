@@ -8,15 +8,15 @@ use crate::link::{self, DecodedLink, LinkError, LinkErrorKind, ViewState};
 use crate::player::action::StopKind;
 use crate::player::import::{self, FetchResult, FetchedCatalog};
 use crate::player::parts::{
-    Announcer, Bookmarks, Breakpoints, Clipboard, EditorSession, Guide, LessonProgress, LinkedViews, Notices, Playback,
-    SearchSession, Seeker, Viewport, Workspace,
+    Bookmarks, Breakpoints, Clipboard, EditorSession, Guide, LessonProgress, LinkedViews, Notices, SearchSession,
+    Viewport, Workspace,
 };
 use crate::scenario::input::{Input, decode};
 use crate::scenario::{DEFAULT_SCENARIO, Document, Problem, RecordingOptions, builtin};
 use crate::timeline::{Moment, Timeline};
 use crate::views::ViewKind;
 
-use super::Player;
+use super::{Player, RunState};
 
 impl Player {
     /// Opens a scenario at its beginning, playing.
@@ -42,7 +42,7 @@ impl Player {
     /// Fails if the moment's document or settings are invalid.
     pub fn at_moment(moment: &Moment) -> Result<Player, Problem> {
         let mut player = Player::from_timeline(Timeline::at_moment(moment.document.clone(), moment)?);
-        player.is_modified = !moment.acts.is_empty();
+        player.state.is_modified = !moment.acts.is_empty();
         Ok(player)
     }
 
@@ -177,7 +177,7 @@ impl Player {
             safe: None,
         })?;
         let mut player = Player::from_timeline(timeline);
-        player.is_modified = !moment.acts.is_empty();
+        player.state.is_modified = !moment.acts.is_empty();
         player.apply_display_state(&link.shown);
         player.restore_guide(&link.shown);
         player.restore_request(&link.shown, moment.cursor.at);
@@ -187,9 +187,9 @@ impl Player {
             player.notices.info(note);
         }
         if link.shown.from.is_some() {
-            player.playback.set_playing(true);
+            player.state.playback.set_playing(true);
         }
-        player.seeker.start_link(moment.cursor, &link.shown, quiet, &mut player.timeline);
+        player.state.seeker.start_link(moment.cursor, &link.shown, quiet, &mut player.timeline);
         // Code waits for the first frame, when the player has a clock to limit it.
         if !player.has_code() {
             player.continue_seek();
@@ -199,12 +199,11 @@ impl Player {
 
     pub(super) fn from_timeline(timeline: Timeline) -> Player {
         let mut player = Player {
-            playback: Playback::new(timeline.document().speed),
+            state: RunState::new(timeline.document().speed),
             viewport: Viewport::new(timeline.document()),
             timeline,
             baseline: None,
             before_edits: None,
-            seeker: Seeker::default(),
             search: SearchSession::default(),
             views: LinkedViews::default(),
             lesson: LessonProgress::default(),
@@ -213,9 +212,7 @@ impl Player {
             workspace: Workspace::default(),
             clock: None,
             notices: Notices::default(),
-            announcer: Announcer::default(),
             breakpoints: Breakpoints::default(),
-            bookmarks: Bookmarks::default(),
             clip: None,
             clipboard: Clipboard::default(),
             editor: EditorSession::default(),
@@ -224,7 +221,6 @@ impl Player {
             fetched_document: None,
             history_text: None,
             caption: String::new(),
-            is_modified: false,
             is_pristine: false,
             has_step_link: false,
             dirty: true,
@@ -235,14 +231,14 @@ impl Player {
 
     /// Applies the display state of a link.
     pub fn apply_display_state(&mut self, display: &ViewState) {
-        self.playback.set_playing(display.playing);
+        self.state.playback.set_playing(display.playing);
         if let Some(speed) = display.speed {
-            self.playback.set_speed(speed);
+            self.state.playback.set_speed(speed);
         }
         self.views.restore(display);
         self.pin(display.pinned.as_ref());
         self.lesson.open_step(display.step.map_or(0, |step| (step as usize).saturating_sub(1)), &mut self.timeline);
-        self.bookmarks = Bookmarks::new(display.bookmarks.clone());
+        self.state.bookmarks = Bookmarks::new(display.bookmarks.clone());
         for branch in &display.courses {
             self.timeline.add_branch(branch);
         }

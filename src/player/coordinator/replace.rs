@@ -27,14 +27,14 @@ impl Player {
     /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible
     /// groups.
     pub(super) fn load_link(&mut self, mut link: DecodedLink) -> Result<(), String> {
-        let keeps_auto_speed = link.shown.speed.is_none() && self.playback.is_automatic();
+        let keeps_auto_speed = link.shown.speed.is_none() && self.state.playback.is_automatic();
         link.shown.speed.get_or_insert(self.speed());
         let player = Player::from_decoded_link(&link, true).map_err(|error| error.told)?;
         let same_scenario = player.timeline.document() == self.timeline.document();
         let visible = self.view().only.clone();
         self.replace_with(player);
         if keeps_auto_speed {
-            self.playback.set_automatic();
+            self.state.playback.set_automatic();
         }
         if same_scenario {
             self.viewport.show_only(visible);
@@ -48,7 +48,7 @@ impl Player {
             Err(problem) => return self.notices.warn(problem.to_string()),
         };
         // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
-        let previous = if self.is_modified { Some(self.save_run()) } else { self.previous_run.take() };
+        let previous = if self.state.is_modified { Some(self.save_run()) } else { self.previous_run.take() };
         let is_guided = self.is_guided() || self.is_coding();
         self.replace_with(player);
         if is_guided {
@@ -86,7 +86,7 @@ impl Player {
 
     pub(super) fn resimulate(&mut self) {
         let suspended = self.timeline.suspend().with_document(self.timeline.document().clone());
-        if let (false, Ok(timeline)) = (self.seeker.is_seeking(), suspended.resume()) {
+        if let (false, Ok(timeline)) = (self.state.seeker.is_seeking(), suspended.resume()) {
             self.continue_with(timeline);
         }
     }
@@ -98,7 +98,7 @@ impl Player {
         let cursor = self.cursor_to_resume(is_same_run);
         self.install_timeline(timeline);
         if !is_same_run {
-            self.announcer.reset(&mut self.notices);
+            self.state.announcer.reset(&mut self.notices);
             self.viewport.selection().drop_messages();
         }
         self.start_seek(cursor);
@@ -111,7 +111,7 @@ impl Player {
             Timeline::from_moment(failure.moment.document.clone(), &failure.moment),
             failure.moment.cursor,
         );
-        self.announcer.await_violation(failure.broken.clone());
+        self.state.announcer.await_violation(failure.broken.clone());
         let hint = if failure.faults.is_empty() { "" } else { " Press [ to jump to the previous fault." };
         self.offer_return(
             previous,
@@ -124,7 +124,7 @@ impl Player {
         let Some(previous) = self.previous_run.take() else { return };
         self.notices.dismiss_by_button(|action| *action == Action::Return);
         self.open_paused(previous.timeline.resume(), previous.timeline.moment.cursor);
-        self.bookmarks = previous.bookmarks;
+        self.state.bookmarks = previous.bookmarks;
         self.guide.attempt = Attempt { is_holding: true, is_watching: true, ..Attempt::default() };
     }
 
@@ -153,7 +153,7 @@ impl Player {
         let playing = self.playing();
         let selected = self.selected_endpoints();
         if old_document.speed != document.speed {
-            self.playback.set_default_speed(document.speed);
+            self.state.playback.set_default_speed(document.speed);
         }
         self.viewport.reset_layout(document);
         self.lesson.clamp_step(document);
@@ -161,7 +161,7 @@ impl Player {
         self.replace_timeline(timeline);
         self.reselect(&selected, old_document.groups.len() == document.groups.len());
         if continues {
-            self.playback.set_playing(playing);
+            self.state.playback.set_playing(playing);
             self.start_seek(cursor);
         }
         !continues
@@ -197,7 +197,7 @@ impl Player {
 
     /// Returns where a replacement timeline continues. A step count is meaningful only in the same run.
     fn cursor_to_resume(&self, is_same_run: bool) -> Cursor {
-        if is_same_run && !self.seeker.is_seeking() {
+        if is_same_run && !self.state.seeker.is_seeking() {
             self.timeline.cursor()
         } else {
             Cursor { at: self.destination(), steps: None }
@@ -210,8 +210,8 @@ impl Player {
             Ok(timeline) => self.replace_with(Player::from_timeline(timeline)),
             Err(problem) => return self.notices.warn(problem.to_string()),
         }
-        self.playback.set_playing(false);
-        self.is_modified = true;
+        self.state.playback.set_playing(false);
+        self.state.is_modified = true;
         self.replay_to(cursor);
     }
 
@@ -234,17 +234,17 @@ impl Player {
     /// Resets the parts for a timeline that is at its beginning, and starts playing.
     fn begin_run(&mut self) {
         self.viewport.selection().clear();
-        self.seeker.forget();
-        self.announcer.reset(&mut self.notices);
+        self.state.seeker.forget();
+        self.state.announcer.reset(&mut self.notices);
         self.lesson.cancel_demo();
         self.lesson.count_from_now(&mut self.timeline);
-        self.playback.reset_clock();
-        self.playback.play_forward(&mut self.timeline);
+        self.state.playback.reset_clock();
+        self.state.playback.play_forward(&mut self.timeline);
         self.sync();
     }
 
     pub(super) fn save_run(&self) -> Box<SavedRun> {
-        Box::new(SavedRun { timeline: self.timeline.suspend(), bookmarks: self.bookmarks.clone() })
+        Box::new(SavedRun { timeline: self.timeline.suspend(), bookmarks: self.state.bookmarks.clone() })
     }
 
     /// Shows a notice with a button that returns to the previous run.

@@ -40,14 +40,14 @@ impl Player {
 
     /// Returns whether the speed follows the story, because no constant one has been chosen.
     pub(crate) fn has_auto_speed(&self) -> bool {
-        self.playback.is_automatic() && self.can_narrate()
+        self.state.playback.is_automatic() && self.can_narrate()
     }
 
     /// Lets the speed of an embed follow the story, unless its link sets one.
     #[cfg(target_arch = "wasm32")]
     pub(crate) fn prefer_auto_speed(&mut self) {
-        if !self.playback.is_chosen() {
-            self.playback.set_automatic();
+        if !self.state.playback.is_chosen() {
+            self.state.playback.set_automatic();
         }
     }
 
@@ -62,7 +62,7 @@ impl Player {
         let covers = |story: &&Rc<Story>| (story.from..story.to).contains(&now);
         let automatic = || self.experiment_story().filter(covers).or(self.narrator.passage.as_ref().filter(covers));
         let story = self.narrator.request.as_ref().or_else(|| automatic().filter(|_| self.has_auto_speed()));
-        story.filter(|_| !self.playback.is_backward())
+        story.filter(|_| !self.state.playback.is_backward())
     }
 
     /// Returns the story that is missing for the next frame.
@@ -80,7 +80,7 @@ impl Player {
             }
         }
         let is_wanted = self.playing()
-            && !self.playback.is_backward()
+            && !self.state.playback.is_backward()
             && self.has_auto_speed()
             && self.pacing_story().is_none()
             && self.upcoming_action().is_none();
@@ -101,7 +101,7 @@ impl Player {
                 Goal::Passage(_) | Goal::Clip(..) => self.narrator.passage = story,
                 Goal::Request(_) => self.begin_request(story),
             }
-            if !self.playing() || self.seeker.is_seeking() {
+            if !self.playing() || self.state.seeker.is_seeking() {
                 self.sync();
                 return true;
             }
@@ -117,7 +117,7 @@ impl Player {
         let until = match self.pacing_story().cloned() {
             _ if self.narrator.is_skipping => Time(u64::MAX),
             Some(story) => self.narrator.tick(&story, now, seconds, self.viewport.view().reduced_motion),
-            None => Time(now.0.saturating_add(self.playback.tick(seconds).0)),
+            None => Time(now.0.saturating_add(self.state.playback.tick(seconds).0)),
         };
         let request = self.narrator.request.as_ref().map(|story| story.to).filter(|to| now < *to);
         let action = self.upcoming_action().filter(|at| now < *at);
@@ -127,7 +127,7 @@ impl Player {
     /// Pauses when a frame that began at a time has reached the end of the followed request.
     pub(super) fn pause_after_request(&mut self, began: Time) {
         if self.narrator.request.as_ref().is_some_and(|story| began < story.to && story.to == self.timeline.now()) {
-            self.playback.set_playing(false);
+            self.state.playback.set_playing(false);
         }
     }
 
@@ -135,7 +135,7 @@ impl Player {
     pub(super) fn sync_story(&mut self) {
         let now = self.timeline.now();
         self.narrator.update(&self.timeline);
-        if !self.seeker.is_seeking() {
+        if !self.state.seeker.is_seeking() {
             self.narrator.request.take_if(|story| !(story.from..=story.to).contains(&now));
         }
         match self.held_story().and_then(|story| story.hold) {
@@ -155,7 +155,7 @@ impl Player {
     /// Returns the story of the experiment while its result holds the picture.
     fn held_story(&self) -> Option<&Rc<Story>> {
         let slack = Micros::from_f64(RESULT_SLACK_SECONDS * self.speed() * 1e6);
-        let is_held = self.is_guided() && !self.playing() && !self.seeker.is_seeking() && self.has_outcome();
+        let is_held = self.is_guided() && !self.playing() && !self.state.seeker.is_seeking() && self.has_outcome();
         let is_untouched = |story: &Story| self.timeline.applied_count() <= story.actions.len();
         self.experiment_story()
             .filter(|story| is_held && is_untouched(story) && self.timeline.now() <= story.to + slack)
@@ -281,8 +281,8 @@ impl Player {
         match action {
             StoryAction::AutoSpeed => {
                 let default = self.guided_step().map(|step| step.speed(self.timeline.document()));
-                self.playback.set_default_speed(default.unwrap_or(self.timeline.document().speed));
-                self.playback.set_automatic();
+                self.state.playback.set_default_speed(default.unwrap_or(self.timeline.document().speed));
+                self.state.playback.set_automatic();
                 self.narrator.experiment = None;
                 self.narrator.passage = None;
             }
@@ -306,7 +306,7 @@ impl Player {
             StoryAction::WatchAgain => self.watch_again(),
             StoryAction::SkipToResult => {
                 self.narrator.is_skipping = true;
-                self.playback.play_forward(&mut self.timeline);
+                self.state.playback.play_forward(&mut self.timeline);
             }
         }
         self.sync();
@@ -328,16 +328,16 @@ impl Player {
         self.viewport.selection().clear();
         let is_playing = std::mem::take(&mut self.narrator.plays_request) || self.playing();
         self.watch_again();
-        self.playback.set_playing(is_playing);
+        self.state.playback.set_playing(is_playing);
     }
 
     fn watch_again(&mut self) {
         if let Some(from) = self.narrator.request.as_ref().map(|story| story.from) {
-            self.playback.play_forward(&mut self.timeline);
+            self.state.playback.play_forward(&mut self.timeline);
             return self.seek_unclamped(from);
         }
         let Some(story) = self.result_story().cloned() else { return };
-        self.playback.stop(&mut self.timeline);
+        self.state.playback.stop(&mut self.timeline);
         if self.held_story().is_none() {
             self.timeline.seek(Cursor { at: story.to, steps: None });
         }
@@ -404,7 +404,7 @@ impl Player {
         if let Some(story) = request.as_ref().filter(covers) {
             return Some(story.clone());
         }
-        (self.can_narrate() && !self.playback.is_chosen()).then_some(())?;
+        (self.can_narrate() && !self.state.playback.is_chosen()).then_some(())?;
         let has_result = self.timeline.run().experiment().and_then(Experiment::outcome).is_some();
         let known = self.experiment_story().filter(covers).filter(|_| has_result).cloned();
         let upcoming = || self.plan_now(Goal::Experiment(self.upcoming_action().filter(|at| *at < to)?));

@@ -61,7 +61,7 @@ impl Player {
         // The nodes of a link exist only once it has been replayed.
         while self.advance_seek() {}
         let mut list = DisplayList::default();
-        self.image_composer(spec.view, spec.size).draw(&self.timeline, &self.playback, false, &mut list);
+        self.image_composer(spec.view, spec.size).draw(&self.timeline, &self.state.playback, false, &mut list);
         if let Some((left, top, scale)) = poster.frame {
             let in_page = |(id, at): (NodeId, Point)| (id, Point::new(left, top).offset(at.x, at.y, scale));
             self.viewport.remember_poster(node_centers(&list).into_iter().map(in_page).collect());
@@ -142,7 +142,7 @@ mod tests {
         player.offer_lesson(false);
         assert_eq!(player.poster_spec(SIZE).view, None);
         let mut image = DisplayList::default();
-        player.image_composer(None, SIZE).draw(&player.timeline, &player.playback, false, &mut image);
+        player.image_composer(None, SIZE).draw(&player.timeline, &player.state.playback, false, &mut image);
         player.continue_from_poster(&PosterState { frame: Some((330.0, 60.0, 1.1)), ..after(0.0) }, None);
         player.dispatch(Action::Resize(800.0, 470.0));
         player.locate_canvas(Point::new(300.0, 50.0), 1.0);

@@ -31,7 +31,7 @@ impl Announcer {
         self.triggers_seen = 0;
         self.violations_seen = 0;
         self.skipped_seen = 0;
-        dismiss_violations(notices);
+        notices.dismiss_violations();
     }
 
     /// Treats everything up to the cursor as announced.
@@ -73,7 +73,7 @@ impl Announcer {
         if count < self.violations_seen {
             // The cursor moved back. The violation is announced again when it recurs.
             self.violations_seen = count;
-            dismiss_violations(notices);
+            notices.dismiss_violations();
         }
         if seeking {
             return;
@@ -108,12 +108,8 @@ impl Announcer {
 
 /// Replaces the previous violation notice. With an `index`, the notice has a button that goes to the violation.
 fn announce_violation(violation: &Violation, index: Option<usize>, notices: &mut Notices) {
-    dismiss_violations(notices);
+    notices.dismiss_violations();
     let button = index.map(|index| ("Show", Action::Show(index)));
     let text = violation.told.trim_end_matches('.');
     notices.warn_briefly(tr!("Property violated at {} s: {text}.", format_time(violation.at)), button);
-}
-
-fn dismiss_violations(notices: &mut Notices) {
-    notices.dismiss_by_button(|action| matches!(action, Action::Show(_)));
 }

@@ -104,6 +104,16 @@ impl Notices {
         self.list.retain(|notice| notice.remaining == f64::INFINITY || notice.leads.is_some());
     }
 
+    /// Removes the notices about the run that a lesson step replaces.
+    pub fn clear_for_step(&mut self) {
+        self.clear_transient();
+        self.dismiss_violations();
+    }
+
+    pub fn dismiss_violations(&mut self) {
+        self.dismiss_by_button(|action| matches!(action, Action::Show(_)));
+    }
+
     /// Counts `seconds` of playback and removes the notices that have expired.
     pub fn age(&mut self, seconds: f64) {
         self.list.retain_mut(|notice| {

@@ -184,6 +184,7 @@ impl Viewport {
 
     /// Discards the layout and what the user has moved, and fits the next layout into the canvas.
     pub fn start_over(&mut self, document: &Document) {
+        self.selection().clear();
         self.plan.at.clear();
         self.poster = None;
         self.focus = Focus::default();

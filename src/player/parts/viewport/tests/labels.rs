@@ -102,6 +102,7 @@ fn half_of_a_comparison_has_no_collisions_and_keeps_clear_of_its_title() {
         for size in [(340.0, 220.0), (360.0, 130.0), (180.0, 260.0), (180.0, 160.0)] {
             canvas.resize(size);
             assert_eq!(collisions(&canvas, size), Vec::<String>::new(), "{name} at {size:?}");
+            assert!(canvas.discs().len() >= 3 && canvas.texts().count() >= 2, "{name} at {size:?} is empty");
             assert!(canvas.texts().all(|text| text.extent().0.y >= TITLE_HEIGHT), "{name} at {size:?}");
         }
     }
