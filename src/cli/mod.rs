@@ -20,6 +20,7 @@ mod export;
 mod fault;
 mod film;
 mod grade;
+mod help;
 mod hunt;
 mod input;
 mod interrupt;
@@ -61,7 +62,7 @@ const INCONCLUSIVE_STATUS: u8 = 3;
 #[command(
     name = "faultline",
     version,
-    after_help = "INPUT is a file (TOML or JSON), a link or link fragment, or the name of a built-in scenario. Use - to \
+    after_help = "INPUT is a file (TOML, JSON or Mermaid), a link or link fragment, or the name of a built-in scenario. Use - to \
                   read a scenario from standard input.\n\
                   Exit status: 0 on success; 1 if a property is violated; 2 for invalid input; 3 if a property is \
                   inconclusive or not checked, or an invalid action was skipped."
@@ -88,13 +89,13 @@ enum Command {
     Export(export::Args),
     /// Draw a run at one point in time as an SVG image, or as a PNG with -o NAME.png
     Svg(svg::Args),
-    /// Render an animation to -o NAME.svg, NAME.gif, NAME.webm or NAME.mp4 (video needs ffmpeg), or to a folder of frames
-    #[command(visible_alias = "animate")]
+    /// Render an animation to -o NAME.svg, .gif, .webm or .mp4 (video needs ffmpeg), or to a folder of frames
+    #[command(name = "animate", alias = "film")]
     Film(film::Args),
     /// Write a Markdown report of the properties and their violations, with evidence, causes and links
     Report(report::Args),
     /// Try random seeds and faults until a property is violated, then shrink the faults to a minimal set
-    #[command(visible_alias = "find-failure")]
+    #[command(name = "find-failure", alias = "hunt")]
     Hunt(hunt::Args),
     /// Test your own program, in any language, against a Maelstrom workload or an exercise. With -o NAME.html, write a replay
     Test(Box<test::Args>),
@@ -111,7 +112,7 @@ enum Command {
     Check(check::Args),
     /// Play every step of a guided lesson, and check that its answers, results and challenges are true
     Lesson(lesson::Args),
-    /// Convert a scenario to TOML or JSON
+    /// Convert a scenario to TOML, JSON or a Mermaid flowchart
     Convert(convert::Args),
     /// Check whether a history is linearizable: holds, violated (with a minimal counterexample) or inconclusive
     CheckHistory(check_history::Args),
@@ -293,7 +294,8 @@ pub fn main() -> ExitCode {
         );
         std::process::exit(INCONCLUSIVE_STATUS.into());
     });
-    let matches = Cli::command().get_matches_from(test::repair_dashes(std::env::args_os().collect()));
+    let matches =
+        help::with_groups(Cli::command()).get_matches_from(test::repair_dashes(std::env::args_os().collect()));
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match execute(&cli, &input_paths(&matches)) {
         // A reader that closes the pipe early, as `head` does, is not an error.
