@@ -3,7 +3,7 @@
 use crate::link::LinkError;
 use crate::scenario::Problem;
 
-/// Why a scenario could not be loaded, or a run could not be changed.
+/// Why a scenario could not be loaded, a run could not be changed, or a search has no result.
 ///
 /// ```
 /// use faultline::{Error, ProblemKind, Scenario};
@@ -28,6 +28,9 @@ pub enum Error {
     /// The run reached one of the engine's limits, and cannot continue.
     #[error("the run halted: {0}")]
     Halted(String),
+    /// A search tested nothing: the scenario has no property that can be violated, or no run reached a verdict.
+    #[error("the search is inconclusive: {0}")]
+    Inconclusive(String),
 }
 
 impl From<Problem> for Error {

@@ -6,9 +6,9 @@ use crate::editor::mermaid::Diagram;
 use crate::scenario::input::Input;
 use crate::scenario::{Document, RecordingOptions, builtin, builtins};
 use crate::sim::Value;
-#[cfg(not(target_arch = "wasm32"))]
-use crate::timeline::FaultSearch;
 use crate::timeline::Moment;
+#[cfg(not(target_arch = "wasm32"))]
+use crate::{model::OverallVerdict, scenario::Run, timeline::FaultSearch};
 
 use super::{Error, Simulation};
 
@@ -95,15 +95,24 @@ impl Scenario {
     /// property, at its violation and with only the faults that it needs. `None` does not prove that there is none.
     ///
     /// # Errors
-    /// As [`Scenario::start`].
+    /// [`Error::Inconclusive`] if there is nothing to check, or no run reached a verdict. Otherwise as
+    /// [`Scenario::start`].
     #[cfg(not(target_arch = "wasm32"))]
     pub fn find_failure(&self, runs: u32) -> Result<Option<Simulation>, Error> {
-        for index in 0..runs {
-            if FaultSearch::new(&self.0)?.try_run(index, || true).is_none() {
-                let failure = FaultSearch::new(&self.0)?.shrink(index, |_| true);
-                return failure.map(|failure| Simulation::replay(&failure.moment)).transpose();
-            }
+        let Moment { document, settings, seed, .. } = &self.0;
+        if let Some(reason) = Run::new(Rc::new(document.with_settings(settings)?), *seed)?.nothing_to_check() {
+            return Err(Error::Inconclusive(reason));
         }
-        Ok(None)
+        let mut has_verdict = false;
+        for index in 0..runs {
+            if let Some(passed) = FaultSearch::new(&self.0)?.try_run(index, || true) {
+                has_verdict |= passed.verdict == OverallVerdict::Holds;
+                continue;
+            }
+            let failure = FaultSearch::new(&self.0)?.shrink(index, |_| true);
+            let failure = failure.ok_or_else(|| Error::Inconclusive(format!("run {} did not finish", index + 1)))?;
+            return Simulation::replay(&failure.moment).map(Some);
+        }
+        if has_verdict { Ok(None) } else { Err(Error::Inconclusive(format!("none of {runs} runs reached a verdict"))) }
     }
 }

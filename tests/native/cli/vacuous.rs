@@ -63,3 +63,20 @@ fn a_filter_that_selects_nothing_is_an_error() {
             .expect(2, &["--from 21s is later than the end of the run, 20s"]);
     }
 }
+
+#[test]
+fn the_api_reports_a_search_that_tested_nothing() {
+    let search = |checks: &str, runs| {
+        let groups = r#"groups = [{ name = "clients", kind = "generator" }, { name = "api", kind = "server" }]"#;
+        let links = r#"links = [{ between = ["clients", "api"] }]"#;
+        let text = format!("name = 'a'\ntitle = 'A'\nduration = '5s'\n{groups}\n{links}\nchecks = [{checks}]");
+        faultline::Scenario::parse(&text).unwrap().find_failure(runs).map(|failure| failure.is_some())
+    };
+    let holds = "'messages'";
+    let undecided = "{ eventually = { name = 'late', within = '1h', holds.after = '30min' } }";
+    assert!(matches!(search(holds, 3), Ok(false)));
+    for (checks, runs) in [("", 3), (undecided, 3), (holds, 0)] {
+        let result = search(checks, runs);
+        assert!(matches!(result, Err(faultline::Error::Inconclusive(_))), "{checks}: {result:?}");
+    }
+}
