@@ -14,7 +14,7 @@ import { builtInPosters, Poster } from "../modules/poster.js";
   const home = document.currentScript ? new URL(".", document.currentScript.src).href : document.baseURI;
 
   /** What a figure that runs is told when it changes, and what it is then when the attribute goes. */
-  const LIVE = { speed: 1, reveal: "", panel: "", loop: 0, end: "" };
+  const LIVE = { speed: "", reveal: "", panel: "", loop: 0, end: "" };
   /** What the address of a frame says, by the names of attributes. */
   const SAID = ["autoplay", "controls", "t", "lang", "caption", "lesson", ...Object.keys(LIVE)];
   // With its own origin a frame can fetch, and readers download a quarter. What it opens in a window is no figure any more.
@@ -260,8 +260,10 @@ import { builtInPosters, Poster } from "../modules/poster.js";
         // Where it was let go of it stands again.
         if (value !== null && !(this.#stood && name === "t")) query.set(name, value);
       }
-      const lang = new URL(this.src, home).searchParams.get("lang");
-      if (lang && !query.has("lang")) query.set("lang", lang);
+      for (const name of ["lang", "src"]) {
+        const value = new URL(this.src, home).searchParams.get(name);
+        if (value && !query.has(name)) query.set(name, value);
+      }
       const frame = document.createElement("iframe");
       frame.title = this.title || this.getAttribute("aria-label") || this.getAttribute("caption") || "Distributed system simulation";
       // Beside a page of its own host a sandbox with that origin would hold nothing back.
@@ -349,7 +351,7 @@ import { builtInPosters, Poster } from "../modules/poster.js";
       const sources = poster ? [{ url: poster, kind: "shared" }] : [];
       if (own && own.getAttribute("src") !== poster && !own.src.startsWith(`${this.#home()}posters/`)) sources.push({ url: own.src, kind: "picture" });
       const isSameRun = isStart && !this.getAttribute("t") && !this.getAttribute("speed");
-      if (name) sources.push(...builtInPosters(this.#home(), name, { isSameRun, isLesson: this.getAttribute("lesson") === "1", width: this.clientWidth, theme: this.#theme }));
+      if (name && !new URL(src, home).searchParams.has("src")) sources.push(...builtInPosters(this.#home(), name, { isSameRun, isLesson: this.getAttribute("lesson") === "1", width: this.clientWidth, theme: this.#theme }));
       this.#poster.show(sources, { isStill: this.getAttribute("autoplay") === "0", alt: own?.alt });
     }
 

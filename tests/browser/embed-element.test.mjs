@@ -51,6 +51,23 @@ test("a page asks its figure for things, and hears what came of them", async (t)
   assert(at > 3 && node && told, "the supervisor has replaced the dead");
 });
 
+test("without its speed attribute, a figure returns to its link's speed", async (t) => {
+  const page = await blog(t, `<faultline-figure src="${app}/#1~chat.speed~2.end" speed="0.1" autoplay="0"></faultline-figure>`);
+  await runs(page);
+  assert.equal((await asks(page, "ask", "state")).speed, 0.1);
+  await asks(page, "removeAttribute", "speed");
+  assert.equal((await asks(page, "ask", "state")).speed, 2);
+});
+
+test("a figure runs the hosted scenario that its link names", async (t) => {
+  const town = { name: "town", title: "Town", groups: [{ name: "servers", kind: "server" }] };
+  const host = await serve({ pages: { "/town.json": JSON.stringify(town) } });
+  t.after(() => host.close());
+  const page = await blog(t, `<faultline-figure src="${host.url}/?src=town.json"></faultline-figure>`, { csp: false });
+  await runs(page);
+  assert.equal((await asks(page, "ask", "state")).scenario, "town");
+});
+
 test("a figure is as light as what it stands on, and follows the page's own switch", async (t) => {
   const style = "body { background: oklch(0.98 0.01 90) } .night body { background: #111 }";
   const page = await blog(t, element(), { style, theme: "dark" });

@@ -2,11 +2,11 @@
 
 use crate::link::{self, DecodedLink, ViewState, from_embed_syntax};
 use crate::model::World;
-use crate::player::action::{Action, StateMode, ViewAction};
+use crate::player::action::{Action, StateMode, StoryAction, ViewAction};
 use crate::player::parts::SPEED_RANGE;
 use crate::scenario::{DEFAULT_SCENARIO, SimAction};
 use crate::scene::{Target, Theme};
-use crate::sim::{Micros, NodeId, Time, nearest_hint, read_number};
+use crate::sim::{Micros, NodeId, Time, excerpt, nearest_hint, read_number};
 use crate::timeline::{Cursor, MAX_ACTIONS, Moment, Timeline};
 use crate::views::ViewKind;
 
@@ -49,6 +49,10 @@ impl Command {
             "play" => Command::Play,
             "pause" => single(Action::Pause),
             "seek" => Command::Seek(parse_seek_target(argument, context)?),
+            "speed" if argument.is_empty() => {
+                let own_speed = read_link(context.own_link).ok().and_then(|link| link.shown.speed);
+                single(own_speed.map_or(Action::Story(StoryAction::AutoSpeed), Action::Speed))
+            }
             "speed" => single(Action::Speed(parse_speed(argument)?)),
             "theme" => single(Action::Theme(parse_theme(argument)?)),
             "reveal" => single(Action::Reveal(parse_groups(world, argument)?)),
@@ -164,7 +168,7 @@ fn split_names(text: &str) -> impl Iterator<Item = &str> {
 }
 
 fn unknown_name_error<'n>(noun: &str, name: &str, names: impl Iterator<Item = &'n str>) -> String {
-    let truncated: String = name.chars().take(60).collect();
+    let truncated = excerpt(name);
     tr!("there is no {noun} \"{truncated}\"{}", nearest_hint(name, names))
 }
 
