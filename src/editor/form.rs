@@ -62,8 +62,9 @@ const PROMINENT_FIELDS: &[&str] = &["config", "service", "tasks", "then", "delay
 /// Fields that are shown under "More" although they always have a value.
 const HIDDEN_FIELDS: &[&str] = &["revision", "most", "over"];
 /// The fields of a lesson step that have rows. An experiment's setup, scripts and values are edited as JSON.
-const TASK_STEP_FIELDS: &[&str] = &["title", "text", "tasks", "compare"];
-const GUIDED_STEP_FIELDS: &[&str] = &["title", "text", "question", "answers", "result"];
+const STEP_FIELDS: &[&str] = &["title", "text"];
+/// The fields of a step that have rows once it has them, because they are valid only together with others.
+const EXISTING_STEP_FIELDS: &[&str] = &["question", "answers", "result", "takeaways", "tasks"];
 
 /// The number of a component's settings that are shown initially.
 const PROMINENT_SETTING_COUNT: usize = 4;
@@ -210,9 +211,10 @@ impl Editor {
 
     fn field_rows(&self, path: &str, specs: &[FieldSpec], run_names: &RunNames) -> Vec<FormRow> {
         let path_of = |name: &str| if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
-        let step_fields = if self.document().guided_steps().is_empty() { TASK_STEP_FIELDS } else { GUIDED_STEP_FIELDS };
         let is_step = path::without_indices(path) == "lesson.steps";
-        let shown = specs.iter().filter(|spec| !is_step || step_fields.contains(&spec.name));
+        let is_present = |name| path::get(self.tree(), &path_of(name)).is_some();
+        let has_row = |name| STEP_FIELDS.contains(&name) || EXISTING_STEP_FIELDS.contains(&name) && is_present(name);
+        let shown = specs.iter().filter(|spec| !is_step || has_row(spec.name));
         shown.map(|spec| self.row(&path_of(spec.name), spec, (spec.shape)(), run_names)).collect()
     }
 

@@ -15,6 +15,9 @@ use super::path;
 /// The maximum number of a group's members that are suggested by name.
 const MAX_SUGGESTED_MEMBERS: u32 = 20;
 
+/// Stands in a path for a key that the author chooses, such as the name of a step's value.
+const ANY_KEY: &str = "*";
+
 /// What a string in a document refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reference {
@@ -56,7 +59,7 @@ impl Reference {
             ("groups", "kind") => Reference::Kind,
             ("links", "between") | (_, "group") | ("screen", "hidden" | "collapsed") => Reference::Group,
             (_, "between" | "node" | "targets" | "sides") => Reference::Node,
-            ("happened" | "conserved" | "linearizable", "at") => Reference::Node,
+            ("happened" | "conserved" | "linearizable" | ANY_KEY, "at") => Reference::Node,
             ("add", "what") => Reference::GroupOrKind,
             (_, "zones") => Reference::Zone,
             (_, "field") => Reference::Setting,
@@ -65,7 +68,7 @@ impl Reference {
             ("measure", "name") | ("lines", "measure" | "of") | (_, "inside") => Reference::Metric,
             (_, "entered" | "left") => Reference::MetricOrEvent,
             (_, "named") => Reference::Check,
-            (_, "violated") => Reference::Property,
+            (_, "violated" | "violations") => Reference::Property,
             ("dial", "dial") | ("screen", "parameters") => Reference::Parameter,
             (_, "model") => Reference::Model,
             _ => Reference::Unrelated,
@@ -346,6 +349,11 @@ fn for_each_text(tree: &mut Tree, shape: Shape, path: &str, visit: &mut dyn FnMu
                     let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
                     for_each_text(content, (spec.shape)(), &path, visit);
                 }
+            }
+        }
+        (Tree::Fields(entries), Shape::Table(inner)) => {
+            for (_, content) in entries {
+                for_each_text(content, inner(), &format!("{path}.{ANY_KEY}"), visit);
             }
         }
         (Tree::List(items), Shape::List(inner) | Shape::Pair(inner, _)) => {

@@ -144,14 +144,11 @@ test("a lesson of one's own is taught as it was written, and mistakes lose nothi
   await build.begin(/^Leader election on a ring/);
   await build.add("Lesson");
   await build.write("lesson.steps[1].title", "Two at once");
-  await build.write("lesson.steps[1].text", "Kill two {elector|peers}.");
-  await build.editor.getByRole("button", { name: "Add to tasks" }).click();
-  await build.write("lesson.steps[1].tasks[0].text", "Kill two");
-  await build.write("lesson.steps[1].tasks[0].done.happened.count", "two");
+  await build.write("lesson.steps[1].text", "Kill two {electer|peers}.");
   // It is said where it is, and the rest still runs.
-  await build.editor.locator(".troubles", { hasText: "Lesson › Two at once › count" }).waitFor();
-  assert.equal(await build.field("lesson.steps[1].tasks[0].done.happened.count").inputValue(), "two");
-  await build.write("lesson.steps[1].tasks[0].done.happened.count", "2");
+  await build.editor.locator(".troubles", { hasText: "Lesson › Two at once › text" }).waitFor();
+  assert.equal(await build.field("lesson.steps[1].text").inputValue(), "Kill two {electer|peers}.");
+  await build.write("lesson.steps[1].text", "Kill two {elector|peers}.");
   await build.sound();
   const before = await clock(page);
   await build.write("title", "My ring");
@@ -167,7 +164,6 @@ test("a lesson of one's own is taught as it was written, and mistakes lose nothi
   await page.locator("#close-editor").click();
   await page.getByRole("button", { name: "Next →" }).click();
   await page.getByRole("heading", { name: "Two at once" }).waitFor();
-  await page.locator(".tasks li", { hasText: "Kill two" }).waitFor();
 });
 
 test("what one builds waits while one looks at something else, also when the page is loaded again", async (t) => {

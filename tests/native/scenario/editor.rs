@@ -7,6 +7,8 @@ use faultline::player::{Action, CompareAction, Player, Severity};
 use faultline::scenario::{Document, Run, SimAction, schema};
 use faultline::sim::{Time, Value};
 
+use crate::shared::binary::run_with_stdin;
+use crate::shared::player::play_step;
 use crate::shared::sim::{kill, scenario};
 
 /// Opens the editor on a template.
@@ -36,7 +38,7 @@ fn known_names(run: &Run) -> RunNames {
 }
 
 #[test]
-fn templates_run_without_violations_and_their_tasks_can_be_demonstrated() {
+fn templates_run_without_violations_and_have_an_experiment_that_works() {
     assert!(templates().len() >= 4);
     for template in templates() {
         let editor = open_editor(template.name);
@@ -45,24 +47,15 @@ fn templates_run_without_violations_and_their_tasks_can_be_demonstrated() {
         assert_eq!((document.name.as_str(), document.title.as_str()), (template.name, template.title));
         let run = run_for(document, 30);
         assert_eq!(run.violation_count(), 0, "{}: {:?}", template.name, run.violations());
-        // The template's lesson demonstrates a failure or its consequences.
-        let mut player = Player::new(document.clone()).unwrap();
-        let tasks = document.lesson.as_ref().map_or(0, |lesson| lesson.steps[0].tasks.len());
-        assert!(tasks > 0, "{} has no tasks", template.name);
-        player.dispatch(Action::Seek(Time(5_000_000)));
-        player.dispatch(Action::Play);
-        player.dispatch(Action::Speed(10.0));
-        for task in 0..tasks {
-            player.dispatch(Action::ShowTask(task));
-            for _ in 0..400 {
-                player.frame(0.05);
-            }
-            assert!(
-                player.is_task_complete(0, task),
-                "{}: the demonstration does not complete task {task}",
-                template.name
-            );
-        }
+        let report = run_with_stdin(&["lesson", "-"], template.json);
+        assert_eq!(report.code, 0, "{}", report.text());
+        // The reader closes the editor, and starts the lesson.
+        let mut player = player_editing(template.name);
+        apply_edit(&mut player, EditCommand::Leave);
+        player.dispatch(Action::Step(0));
+        player.dispatch(Action::ShowTask(0));
+        play_step(&mut player, 0.1);
+        assert_eq!(player.finished_steps(), [0], "{}", template.name);
     }
 }
 
