@@ -92,6 +92,11 @@ pub trait Check {
     fn omission(&self) -> Option<&'static str> {
         None
     }
+    /// Returns whether the check searches the history at intervals. It then detects a violation at an unrelated record,
+    /// and only the evidence locates it.
+    fn is_periodic(&self) -> bool {
+        false
+    }
     /// Returns the limit that the check applies, as a short phrase, if a setting gives it.
     fn limit(&self, world: &World) -> Option<String> {
         let _ = world;

@@ -9,11 +9,11 @@ use serde_json::{Value as Json, json};
 use crate::cli::output::CliError;
 use crate::cli::play::Observer;
 use crate::cli::test::logs::{LogTails, logged_text};
-use crate::model::program::{ProgramEvent, printable};
+use crate::model::program::ProgramEvent;
 use crate::model::{Event, Message, Record, RecordKind, Violation, World};
 use crate::scenario::Run;
-use crate::sim::{NodeId, RecordId, Status};
-use crate::systems::maelstrom::{WORKLOAD_KIND, Workload, is_under_test};
+use crate::sim::{NodeId, RecordId, Status, printable};
+use crate::systems::maelstrom::{WORKLOAD_KIND, is_under_test};
 
 use super::windows::Windows;
 
@@ -98,6 +98,8 @@ impl ShownNode {
 pub struct Excerpt<'a> {
     evidence: Vec<RecordId>,
     violation: Option<&'a Violation>,
+    /// Whether a periodic check found the violation.
+    is_periodic: bool,
     windows: Windows,
     is_whole: bool,
     /// The first and last position of each window.
@@ -116,20 +118,19 @@ impl<'a> Excerpt<'a> {
         let opening = violation.map(|violation| violation.record).unwrap_or_default();
         let anchors = evidence.iter().copied().chain([opening, last_record]);
         let windows = Windows::around(anchors, last_record, MAX_RECORDS);
-        let (bounds, nodes, in_flight, messages, states, tails) = Default::default();
-        let is_whole = windows.cover_all(last_record);
         Excerpt {
             evidence,
             violation,
+            is_periodic: false,
+            is_whole: windows.cover_all(last_record),
             windows,
-            is_whole,
-            bounds,
-            nodes,
-            in_flight,
-            messages,
+            bounds: BTreeMap::new(),
+            nodes: Vec::new(),
+            in_flight: BTreeMap::new(),
+            messages: Vec::new(),
             omitted_messages: 0,
-            states,
-            tails,
+            states: Vec::new(),
+            tails: LogTails::default(),
         }
     }
 
@@ -202,10 +203,8 @@ impl<'a> Excerpt<'a> {
                 line.text = printable(&line.text, MAX_BODY_CHARS);
             }
         }
-        let periodic_checks = [Workload::TxnRwRegister, Workload::LinKv].map(Workload::check_name);
         let violation = self.violation.map(|found| {
-            let is_periodic = periodic_checks.contains(&&*found.check);
-            json!({ "id": found.record.0, "at": found.at.0, "node": found.node.0, "isPeriodic": is_periodic })
+            json!({ "id": found.record.0, "at": found.at.0, "node": found.node.0, "isPeriodic": self.is_periodic })
         });
         json!({
             "nodes": self.nodes,
@@ -234,7 +233,12 @@ fn changes_state(record: &&Record) -> bool {
 }
 
 impl Observer for Excerpt<'_> {
-    fn on_step(&mut self, records: &[Record], Run { world, .. }: &Run) -> Result<(), CliError> {
+    fn on_step(&mut self, records: &[Record], run: &Run) -> Result<(), CliError> {
+        if self.nodes.is_empty() {
+            let check = self.violation.and_then(|violation| run.check(&violation.check));
+            self.is_periodic = check.is_some_and(|check| check.is_periodic());
+        }
+        let world = &run.world;
         self.nodes.extend((self.nodes.len()..world.placed()).map(|id| ShownNode::new(NodeId(id as u32), world)));
         records.iter().for_each(|record| self.observe(record));
         if let Some(record) = records.iter().find(changes_state) {

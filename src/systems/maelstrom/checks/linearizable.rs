@@ -8,7 +8,7 @@ use crate::model::CheckKind;
 use crate::sim::{BlockList, MemoryUsage, Micros, Time};
 use crate::systems::maelstrom::workload::{Completion, Operation, Outcome, Reply, Request, Workload};
 
-use super::monitor::{Monitor, Needs};
+use super::monitor::Monitor;
 use super::rule::{Call, Checked, Env, Finding, Rule, violation};
 
 const CHECK_INTERVAL: Micros = Micros::ms(250);
@@ -17,7 +17,7 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     name: Workload::LinKv.check_name(),
     brief: "every key is linearizable",
     promise: "The reads, writes and compare-and-sets of each key fit one order that agrees with real time.",
-    make: || Monitor::boxed(CHECK, Needs::Operation, Box::<LinearizableKeys>::default()),
+    make: || Monitor::periodic(CHECK, Box::<LinearizableKeys>::default()),
 };
 
 /// An invocation or a completion.

@@ -10,7 +10,9 @@ use crate::model::{
 };
 use crate::sim::{CompactSort, MemoryUsage, NodeId, RecordId, SortedMap, Time};
 use crate::systems::maelstrom::json::quote;
-use crate::systems::maelstrom::workload::{Clients, Completion, FINISHED, OPERATION_OK, WorkloadEvent, is_under_test};
+use crate::systems::maelstrom::workload::{
+    Clients, Completion, FINISHED, OPERATION_OK, WorkloadConfig, WorkloadEvent, is_under_test,
+};
 
 use super::faults::Faults;
 use super::rule::{Call, Checked, Env, Finding, Rule, violation};
@@ -33,9 +35,14 @@ pub(super) enum Needs {
     End,
 }
 
+/// Returns the limit that a workload's settings give a rule, as a short phrase.
+type DescribeLimit = fn(&WorkloadConfig) -> String;
+
 #[derive(Clone)]
 pub(super) struct Monitor {
     kind: CheckKind,
+    is_periodic: bool,
+    describe_limit: Option<DescribeLimit>,
     /// `None` after the first violation, of which later ones are usually consequences, and once checking has ended.
     rule: Option<Box<dyn Rule>>,
     history: History,
@@ -132,10 +139,33 @@ impl History {
 
 impl Monitor {
     pub fn boxed(kind: CheckKind, needs: Needs, rule: Box<dyn Rule>) -> Box<dyn Check> {
+        Box::new(Monitor::new(kind, needs, rule))
+    }
+
+    /// Runs a rule that searches the history at intervals.
+    pub fn periodic(kind: CheckKind, rule: Box<dyn Rule>) -> Box<dyn Check> {
+        Box::new(Monitor { is_periodic: true, ..Monitor::new(kind, Needs::Operation, rule) })
+    }
+
+    /// Runs a rule that compares a whole run with a limit.
+    pub fn with_limit(kind: CheckKind, rule: Box<dyn Rule>, describe_limit: DescribeLimit) -> Box<dyn Check> {
+        Box::new(Monitor { describe_limit: Some(describe_limit), ..Monitor::new(kind, Needs::End, rule) })
+    }
+
+    fn new(kind: CheckKind, needs: Needs, rule: Box<dyn Rule>) -> Monitor {
         let history =
             History { needs, pending: SortedMap::new(), count: 0, has_success: false, final_reads: SortedMap::new() };
-        let (faults, limit) = (Faults::default(), LimitTracker::default());
-        Box::new(Monitor { kind, rule: Some(rule), history, clients: None, faults, limit, unhandled: None })
+        Monitor {
+            kind,
+            is_periodic: false,
+            describe_limit: None,
+            rule: Some(rule),
+            history,
+            clients: None,
+            faults: Faults::default(),
+            limit: LimitTracker::default(),
+            unhandled: None,
+        }
     }
 
     fn give_up(&mut self, at: Time, reason: &'static str) {
@@ -239,9 +269,13 @@ impl Check for Monitor {
         self.limit.0
     }
 
+    fn is_periodic(&self) -> bool {
+        self.is_periodic
+    }
+
     fn limit(&self, world: &World) -> Option<String> {
         let (_, config, ()) = world.nodes().find_map(|(_, node)| node.component::<Clients>())?;
-        super::performance::describe_limit(self.kind.name, config)
+        self.describe_limit.map(|describe| describe(config))
     }
 
     fn weigh(&self, usage: &mut MemoryUsage) {

@@ -4,7 +4,7 @@ use crate::model::{CheckKind, OpPhase, ViolationKind};
 use crate::sim::{BlockList, MemoryUsage, Micros, PlainNumber, fixed};
 use crate::systems::maelstrom::workload::{Completion, WorkloadConfig};
 
-use super::monitor::{Monitor, Needs};
+use super::monitor::Monitor;
 use super::rule::{Call, Checked, Env, Finding, Rule, violation};
 
 const LOW_AVAILABILITY: ViolationKind = ViolationKind::new("low-availability");
@@ -18,33 +18,35 @@ pub(crate) const AVAILABILITY: CheckKind = CheckKind {
     name: "request-availability",
     brief: "enough requests succeed",
     promise: "Of the requests to running nodes, at least the share given by the workload's availability succeeds.",
-    make: || Monitor::boxed(AVAILABILITY, Needs::End, Box::<Availability>::default()),
+    make: || Monitor::with_limit(AVAILABILITY, Box::<Availability>::default(), availability_limit),
 };
 
 pub(crate) const MESSAGES: CheckKind = CheckKind {
     name: "messages-per-operation",
     brief: "few messages per operation",
     promise: "The messages among nodes and services, divided by the operations, stay within the workload's limit.",
-    make: || Monitor::boxed(MESSAGES, Needs::End, Box::new(MessageCount)),
+    make: || Monitor::with_limit(MESSAGES, Box::new(MessageCount), message_limit),
 };
 
 pub(crate) const LATENCY: CheckKind = CheckKind {
     name: "stable-latency",
     brief: "values spread quickly",
     promise: "The time from a value's acknowledgment to the last read that lacks it stays within the workload's limits.",
-    make: || Monitor::boxed(LATENCY, Needs::End, Box::<Latency>::default()),
+    make: || Monitor::with_limit(LATENCY, Box::<Latency>::default(), latency_limit),
 };
 
-/// Returns the limit of the named check, if it is one of these.
-pub(super) fn describe_limit(check: &str, config: &WorkloadConfig) -> Option<String> {
-    if check == AVAILABILITY.name {
-        Some(format!("≥ {}%", fixed(100.0 * config.availability, 0)))
-    } else if check == MESSAGES.name {
-        Some(format!("≤ {}", PlainNumber(config.max_messages_per_op)))
-    } else if check == LATENCY.name && config.max_median_latency > Micros::ZERO {
-        Some(tr!("median ≤ {}", config.max_median_latency))
-    } else {
-        (check == LATENCY.name).then(|| format!("≤ {}", config.max_latency))
+fn availability_limit(config: &WorkloadConfig) -> String {
+    format!("≥ {}%", fixed(100.0 * config.availability, 0))
+}
+
+fn message_limit(config: &WorkloadConfig) -> String {
+    format!("≤ {}", PlainNumber(config.max_messages_per_op))
+}
+
+fn latency_limit(config: &WorkloadConfig) -> String {
+    match config.max_median_latency {
+        Micros::ZERO => format!("≤ {}", config.max_latency),
+        median => tr!("median ≤ {}", median),
     }
 }
 

@@ -13,7 +13,7 @@ use crate::systems::maelstrom::workload::{
 };
 
 use super::dependencies::check_cycles;
-use super::monitor::{Monitor, Needs};
+use super::monitor::Monitor;
 use super::rule::{Call, Checked, Env, PHANTOM_VALUE, Rule, violation};
 
 const INTERNAL_INCONSISTENCY: ViolationKind = ViolationKind::new("internal-inconsistency");
@@ -24,7 +24,7 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     name: Workload::TxnRwRegister.check_name(),
     brief: "transactions are isolated",
     promise: "Transactions show no anomaly that the workload's consistency model forbids.",
-    make: || Monitor::boxed(CHECK, Needs::Operation, Box::<Transactions>::default()),
+    make: || Monitor::periodic(CHECK, Box::<Transactions>::default()),
 };
 
 #[derive(Clone, Default)]
