@@ -33,7 +33,9 @@ fn every_message_has_a_short_complete_label() {
             RecordKind::Sent { message, .. } => Some((message.name(), message.label())),
             _ => None,
         });
-        for (message_name, label) in messages.collect::<BTreeSet<_>>() {
+        let messages: BTreeSet<_> = messages.collect();
+        assert!(!messages.is_empty(), "{name} sends no message");
+        for (message_name, label) in messages {
             let label = run.world.expand_names(&label);
             assert_ne!(label, message_name, "{name}: the message has no label of its own");
             assert!((1..=MAX_LABEL_CHARS).contains(&label.chars().count()), "{name}: {label:?}");

@@ -431,11 +431,19 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(3_000))]
 
     #[test]
-    fn any_text_gives_a_diagram_or_an_error_within_it(pieces in prop::collection::vec(0..PIECES.len(), 0..30)) {
+    fn any_text_gives_a_runnable_design_or_an_error_within_it(pieces in prop::collection::vec(0..PIECES.len(), 0..30)) {
         let text = format!("graph LR\nusers --> {}", pieces.iter().map(|piece| PIECES[*piece]).collect::<String>());
-        if let Some(Err(error)) = Diagram::read(&text) {
-            prop_assert!((1..=text.lines().count() + 1).contains(&error.line));
-            prop_assert!(!matches!(error.kind, ErrorKind::Invalid(_)), "{text}: {error:?}");
+        match Diagram::read(&text).expect("the text starts as a flowchart") {
+            Ok(diagram) => {
+                let document = &diagram.document;
+                prop_assert!(document.has_calls() && document.groups.len() >= 2, "{text}");
+                prop_assert_eq!(&Document::from_json(&crate::scenario::schema::json(&**document)).unwrap(), &**document);
+                prop_assert!(Run::new(document.clone(), 1).is_ok(), "{text}");
+            }
+            Err(error) => {
+                prop_assert!((1..=text.lines().count() + 1).contains(&error.line));
+                prop_assert!(!matches!(error.kind, ErrorKind::Invalid(_)), "{text}: {error:?}");
+            }
         }
     }
 

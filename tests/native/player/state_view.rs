@@ -79,6 +79,8 @@ fn no_label_overlaps_or_is_clipped_after_a_fault() {
             // Labels without room are left out, which must not empty the view.
             let title = &player.state_view()[0].title;
             assert!(texts(&state).len() >= 3 && texts(&state)[0].text == *title, "{name} at {size:?}");
+            let node_count = player.timeline().run().world.nodes().count();
+            assert!(texts(&canvas).len() >= node_count.min(3), "{name} at {size:?}: the canvas has no labels");
             let overlaps = [canvas, state].into_iter().flat_map(|list| label_problems(&list, size));
             problems.extend(overlaps.map(|problem| format!("{name} at {}: {problem}", size.0)));
         }
