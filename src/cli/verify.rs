@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use crate::model::{Record, World};
 use crate::scenario::Run;
-use crate::sim::{Micros, RngPurpose, RngStream, Time, format_time};
+use crate::sim::{Micros, RngPurpose, RngStream, Time, format_time, truncate};
 use crate::timeline::{Cursor, Moment, Timeline};
 use crate::trace::export::{ExportInput, jsonl};
 use crate::trace::{Log, describe_record};
@@ -194,9 +194,7 @@ fn verify_against_file(
                 break;
             }
             (ours, theirs) if ours.map(strip_text) != theirs.map(strip_text) => {
-                let excerpt = |line: Option<&str>| {
-                    line.map_or_else(|| "nothing".to_owned(), |line| line.chars().take(MAX_LINE_LEN).collect())
-                };
+                let excerpt = |line: Option<&str>| truncate(line.unwrap_or("nothing"), MAX_LINE_LEN).into_owned();
                 return Ok(Some(format!("line {line} differs:\n  run  {}\n  file {}", excerpt(ours), excerpt(theirs))));
             }
             _ => {}

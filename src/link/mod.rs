@@ -18,10 +18,8 @@ use std::fmt;
 use std::rc::Rc;
 
 use crate::scenario::schema::schema;
-use crate::scenario::{
-    Document, Layout, MAX_DOCUMENT_BYTES, all_builtins, builtin, builtin_revision, is_invisible, search_builtins,
-};
-use crate::sim::{SortedMap, Time, Value, nearest};
+use crate::scenario::{Document, Layout, MAX_DOCUMENT_BYTES, all_builtins, builtin, builtin_revision, search_builtins};
+use crate::sim::{SortedMap, Time, Value, excerpt, nearest};
 use crate::timeline::{Cursor, Moment, SavedBranch, TimedAction};
 
 use limits::{check_document, check_limits};
@@ -619,11 +617,6 @@ fn version_notes(engine: Option<u32>, other_revision: Option<u32>, document: &Do
         )
     });
     scenario.into_iter().chain(engine).collect()
-}
-
-/// Truncates untrusted text and removes invisible characters, for quoting in a message.
-fn excerpt(text: &str) -> String {
-    text.chars().filter(|c| !is_invisible(*c)).take(60).collect()
 }
 
 fn unknown_scenario(name: &str, catalog: &dyn ScenarioCatalog) -> LinkError {

@@ -7,7 +7,7 @@ mod tables;
 
 use std::borrow::Cow;
 
-use crate::sim::{Field, FieldKind, Value, read_flag, read_number};
+use crate::sim::{Field, FieldKind, Value, excerpt, read_flag, read_number};
 
 use super::KindInfo;
 
@@ -156,7 +156,7 @@ impl KindInfo {
         };
         let Some(field) = self.field_among(fields, name) else {
             let (hint, names) = list(name, fields.iter().map(|field| self.setting_name(field.name)).collect());
-            let name: String = name.chars().take(60).collect();
+            let name = excerpt(name);
             return Err(tr!("there is no setting \"{name}\"{hint}; it has {names}"));
         };
         let input = spell_value(field, value, Spelling::Released).to_string();

@@ -77,14 +77,3 @@ pub(crate) fn literal(text: &str) -> String {
     }
     escaped
 }
-
-/// Shortens a user's text to `max_chars`, and replaces the characters that could change a terminal or the text around it.
-pub(crate) fn printable(text: &str, max_chars: usize) -> String {
-    // Libraries log every message, and nearly all of that is ASCII.
-    if text.as_bytes()[..text.len().min(max_chars + 1)].iter().all(|byte| matches!(byte, b' '..=b'~')) {
-        return if text.len() > max_chars { [&text[..max_chars - 1], "…"].concat() } else { text.to_owned() };
-    }
-    let replace = |c| if crate::sim::is_invisible(c) { ' ' } else { c };
-    let is_long = text.chars().nth(max_chars).is_some();
-    text.chars().take(max_chars - usize::from(is_long)).map(replace).chain(is_long.then_some('…')).collect()
-}

@@ -90,6 +90,8 @@ impl Sections {
                     (Shape::Choice(_), "add") => "action",
                     (Shape::Choice(_), "after") => "condition",
                     (Shape::Choice(_), "named") => "check",
+                    (Shape::Fields(_), _) if key == "action" => "step action",
+                    (_, "on") if key == "lines" => "story lines",
                     (_, "at") if key == "steps" => "load steps",
                     _ => key,
                 };

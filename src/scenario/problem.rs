@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-pub(super) use crate::model::user_text::excerpt;
-use crate::model::user_text::sanitize;
+pub(super) use crate::sim::excerpt;
 pub use crate::sim::is_invisible;
 use crate::sim::nearest_hint;
+use crate::sim::sanitize;
 
 use super::ProblemKind;
 

@@ -343,7 +343,7 @@ pub fn unknown_field<T>(name: &str, fields: &[Field]) -> Result<T, String> {
     let valid_names: Vec<&str> = names.collect();
     let listing =
         if valid_names.is_empty() { "it has none".to_owned() } else { tr!("it has {}", valid_names.join(", ")) };
-    Err(tr!("there is no setting \"{}\"{hint}; {listing}", name.chars().take(60).collect::<String>()))
+    Err(tr!("there is no setting \"{}\"{hint}; {listing}", super::excerpt(name)))
 }
 
 /// Returns `, did you mean "x"?`, or an empty string if no name is similar.

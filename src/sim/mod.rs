@@ -28,6 +28,7 @@ mod rng;
 mod slots;
 mod sort;
 mod sorted_map;
+mod text;
 mod time;
 pub(crate) mod varint;
 mod world;
@@ -63,6 +64,7 @@ pub use record::{DropReason, Occupancy, Record, RecordId, RecordKind, Recorder};
 pub use rng::{RngPurpose, RngStream};
 pub(crate) use sort::CompactSort;
 pub use sorted_map::SortedMap;
+pub(crate) use text::{excerpt, printable, sanitize, truncate};
 pub use time::{MAX_DURATION, Micros, Time, format_time};
 pub use world::{
     HaltReason, InFlightMessage, MAX_EVENTS_PER_MICROSECOND, MAX_IN_FLIGHT, MAX_LINKS_PER_NODE, MAX_NODES, NodeNames,

@@ -79,8 +79,9 @@ impl Micros {
     /// Fails if the text is not a duration or exceeds [`MAX_DURATION`].
     pub fn parse(text: &str) -> Result<Micros, String> {
         let text = text.trim();
-        let syntax_error =
-            || format!("expected a duration such as \"40ms\", \"1.5s\" or \"250us\", found \"{}\"", truncate(text));
+        let syntax_error = || {
+            format!("expected a duration such as \"40ms\", \"1.5s\" or \"250us\", found \"{}\"", super::excerpt(text))
+        };
         if text == "0" {
             return Ok(Micros::ZERO);
         }
@@ -100,7 +101,7 @@ impl Micros {
             (rest, previous_unit) = (tail, unit);
         }
         if us > MAX_DURATION.0 {
-            return Err(format!("\"{}\" exceeds the maximum time of 744h", truncate(text)));
+            return Err(format!("\"{}\" exceeds the maximum time of 744h", super::excerpt(text)));
         }
         Ok(Micros(us))
     }
@@ -116,10 +117,6 @@ fn unit_micros(name: &str) -> Option<u64> {
         "d" | "day" | "days" => 86_400_000_000,
         _ => return None,
     })
-}
-
-fn truncate(text: &str) -> String {
-    text.chars().take(40).collect()
 }
 
 impl fmt::Display for Micros {

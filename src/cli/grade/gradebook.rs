@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use crate::cli::destination::{create_folder, extension};
 use crate::cli::output::{CliError, Output, address};
-use crate::model::program::printable;
+use crate::sim::printable;
 
 use super::mark::{Mark, Replay, Status};
 use super::submission::Submission;

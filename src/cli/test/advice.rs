@@ -2,6 +2,7 @@
 
 use crate::model::Violation;
 use crate::scenario::NemesisFault;
+use crate::sim::printable;
 use crate::systems::maelstrom::{ConsistencyModel, Workload};
 
 use super::options::WorkloadOptions;
@@ -102,6 +103,6 @@ fn command_line() -> String {
     let quoted: Vec<String> = arguments.map(quote).collect();
     match quoted.iter().any(|argument| argument == "--") {
         true => "add".to_owned(),
-        false => crate::model::program::printable(&format!("faultline {}", quoted.join(" ")), usize::MAX - 1),
+        false => printable(&format!("faultline {}", quoted.join(" ")), usize::MAX),
     }
 }

@@ -7,10 +7,10 @@ use serde::Serialize;
 
 use crate::cli::output::CliError;
 use crate::cli::play::Observer;
-use crate::model::program::{ProgramEvent, printable};
+use crate::model::program::ProgramEvent;
 use crate::model::{Event, Message, Record, RecordKind, World};
 use crate::scenario::Run;
-use crate::sim::{Micros, NodeId, RecordId, Time, format_time};
+use crate::sim::{Micros, NodeId, RecordId, Time, format_time, printable};
 use crate::systems::maelstrom::protocol::WorkloadEvent;
 use crate::trace::describe_record;
 

@@ -4,7 +4,7 @@ use crate::common::kv::Op;
 use crate::common::post::Post;
 use crate::common::state_machine::Command;
 use crate::model::state::{Chip, Column, Fill, Grid, Label, Row, Scope, Widget};
-use crate::sim::CompactSort;
+use crate::sim::{CompactSort, truncate};
 
 /// The number of entries at the end of the longest log that are shown.
 const LOG_WINDOW: u64 = 16;
@@ -88,9 +88,5 @@ pub fn command_label(scope: &Scope, command: &Command) -> String {
 
 /// Returns the beginning of a chat message, by which a reader finds it on the clients' screens.
 pub fn post_label(post: &Post) -> String {
-    let text = tr!("{}", post.text);
-    match text.char_indices().nth(POST_LABEL_LEN) {
-        Some((end, _)) => format!("{}…", text[..end].trim_end()),
-        None => text,
-    }
+    truncate(&tr!("{}", post.text), POST_LABEL_LEN).replace(" …", "…")
 }

@@ -388,7 +388,7 @@ impl<'a> Parser<'a> {
     }
 
     fn excerpt(&self) -> String {
-        self.rest.chars().take_while(|c| *c != '\n').take(EXCERPT_CHARS).collect()
+        crate::sim::sanitize(self.rest.lines().next().unwrap_or_default(), EXCERPT_CHARS)
     }
 
     fn error(&self, kind: ErrorKind) -> DiagramError {

@@ -4,8 +4,8 @@ use crate::model::ComponentKind;
 use crate::model::program::literal;
 use crate::scenario::limits::{MAX_LIST_LEN, MAX_PROCESS_NAME_CHARS};
 use crate::scenario::schema::Schema;
-use crate::scenario::{CheckRule, Document, Problem, Tree, is_invisible};
-use crate::sim::{Micros, Time};
+use crate::scenario::{CheckRule, Document, Problem, Tree};
+use crate::sim::{Micros, Time, sanitize};
 use crate::systems::recorded::process::{RecordedProcess, Script, ScriptEvent};
 
 /// The number of processes that are drawn.
@@ -126,25 +126,14 @@ impl Replay {
     }
 }
 
-/// Returns up to `limit` characters of a user's text, on one line and with invisible characters replaced.
-pub fn sanitize(text: &str, limit: usize) -> String {
-    let mut chars = text.trim().chars().map(|c| match c {
-        '\t' | '\n' | '\r' => ' ',
-        c if is_invisible(c) => '\u{fffd}',
-        c => c,
-    });
-    let prefix: String = chars.by_ref().take(limit).collect();
-    prefix + if chars.next().is_some() { "…" } else { "" }
-}
-
 /// Prepares a user's text for a script. `@7` would be shown as the name of node 7, so it is escaped as `@@7`.
 pub fn script_text(text: &str) -> String {
-    literal(&sanitize(text, MAX_TEXT_CHARS))
+    literal(&sanitize(text.trim(), MAX_TEXT_CHARS))
 }
 
 /// Returns the user's name for a process, with a suffix if replacing or cutting characters has made it ambiguous.
 pub fn unique_name(name: &str, lanes: &[Lane]) -> String {
-    let name = Some(sanitize(name, MAX_PROCESS_NAME_CHARS - 8))
+    let name = Some(sanitize(name.trim(), MAX_PROCESS_NAME_CHARS - 8))
         .filter(|name| !name.is_empty())
         .unwrap_or("process".to_owned());
     let numbered = (2..).map(|number| format!("{name}-{number}"));

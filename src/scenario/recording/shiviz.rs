@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::scenario::limits::MAX_PROCESS_NAME_CHARS;
 use crate::scenario::{Problem, ProblemKind};
-use crate::sim::{Micros, Time};
+use crate::sim::{Micros, Time, sanitize};
 use crate::systems::recorded::process::ScriptEvent;
 
-use super::replay::{Capacity, Lane, Replay, sanitize, script_text, unique_name};
+use super::replay::{Capacity, Lane, Replay, script_text, unique_name};
 use super::{pluralize, problem_at_line};
 use graph::CausalGraph;
 
@@ -121,7 +121,7 @@ fn message_step(graph: &CausalGraph, sender: usize, receiver: usize, to: usize) 
 /// Counts how many events, in causal order, fit into a document.
 fn count_fitting(graph: &CausalGraph, hosts: &[String]) -> usize {
     let (mut capacity, mut lanes, mut links) = (Capacity::default(), BTreeSet::new(), BTreeSet::new());
-    let name = |host: usize| sanitize(&hosts[host], MAX_PROCESS_NAME_CHARS);
+    let name = |host: usize| sanitize(hosts[host].trim(), MAX_PROCESS_NAME_CHARS);
     let fits = |event: &&usize| {
         let host = graph.events[**event].host;
         let has_lane = !lanes.insert(host) || capacity.add_lane(&name(host));

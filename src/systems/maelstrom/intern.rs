@@ -3,8 +3,7 @@
 use std::cell::RefCell;
 
 use crate::model::MAX_LABEL_CHARS;
-use crate::model::program::printable;
-use crate::sim::SortedMap;
+use crate::sim::{SortedMap, printable};
 
 /// The number of types that one process can name. Further types are shown as [`OTHER_TYPE`], which bounds the leak.
 const MAX_TYPES: usize = 48;

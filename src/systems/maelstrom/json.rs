@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use crate::model::program::printable;
+use crate::sim::printable;
 
 /// A number with this many digits may not fit in 64 bits, and parsing would round it.
 const ROUNDED_DIGITS: usize = 19;

@@ -4,9 +4,11 @@ use std::rc::Rc;
 
 use crate::common::log_unexpected_message;
 use crate::js::{Clocks, Input, Output, Process, Program, StopCause};
-use crate::model::program::{ProgramError, ProgramEvent, literal, printable};
+use crate::model::program::{ProgramError, ProgramEvent, literal};
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, SystemEvent, ViolationKind};
-use crate::sim::{Appearance, Component, Context, Dist, Machine, MemoryUsage, Micros, NodeId, Time, Unhashed};
+use crate::sim::{
+    Appearance, Component, Context, Dist, Machine, MemoryUsage, Micros, NodeId, Time, Unhashed, printable,
+};
 
 use super::disk::ProgramDisk;
 use super::stdio::{self, INIT_TIMEOUT, Stdio};

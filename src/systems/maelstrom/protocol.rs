@@ -6,9 +6,9 @@ use std::rc::Rc;
 use serde_json::Value;
 
 use crate::js::Location;
-use crate::model::program::{literal, printable};
+use crate::model::program::literal;
 use crate::model::{Family, MAX_LABEL_CHARS, MessageRole, WireMessage};
-use crate::sim::{Component, Context, NodeId, Unhashed};
+use crate::sim::{Component, Context, NodeId, Unhashed, printable};
 
 pub use super::workload::WorkloadEvent;
 pub use crate::model::program::ProgramEvent;

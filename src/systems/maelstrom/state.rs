@@ -6,9 +6,8 @@
 use serde_json::Value;
 
 use crate::model::Node;
-use crate::model::program::printable;
 use crate::model::state::{Badge, Chip, Column, Grid, Hue, Label, Panel, PanelPriority, Row, Scope, StateView, Widget};
-use crate::sim::{CompactSort, Time};
+use crate::sim::{CompactSort, Time, printable};
 
 use super::node::ProgramNode;
 

@@ -8,9 +8,9 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use crate::js::Location;
-use crate::model::program::{ProgramError, ProgramEvent, printable};
+use crate::model::program::{ProgramError, ProgramEvent};
 use crate::model::{ComponentKind, Event, ViolationKind};
-use crate::sim::{Context, Micros, NodeId, Unhashed};
+use crate::sim::{Context, Micros, NodeId, Unhashed, printable};
 
 use super::intern::MessageTypes;
 use super::protocol::{Envelope, INIT_CLIENT, is_client, resolve, role_of};

@@ -7,7 +7,8 @@ use std::time::Duration;
 use crate::cli::children::ProcessTree;
 use crate::js::StopCause;
 use crate::model::ViolationKind;
-use crate::model::program::{ProgramError, printable};
+use crate::model::program::ProgramError;
+use crate::sim::printable;
 use crate::systems::maelstrom::{INIT_TIMEOUT, MAX_QUOTED_CHARS, NO_INIT_OK, ProcessOutput};
 
 use super::clock::to_duration;

@@ -8,9 +8,9 @@ use crate::check::linear::{self, EventType};
 use crate::model::OpValue;
 use crate::scenario::limits::MAX_PROCESS_NAME_CHARS;
 use crate::scenario::recording::pluralize;
-use crate::scenario::recording::replay::{Capacity, Lane, Replay, sanitize, script_text, unique_name};
+use crate::scenario::recording::replay::{Capacity, Lane, Replay, script_text, unique_name};
 use crate::scenario::{CheckRule, Problem, ProblemKind, Property, StoredVerdict, Tree};
-use crate::sim::{MAX_DURATION, Micros, Time};
+use crate::sim::{MAX_DURATION, Micros, Time, sanitize};
 use crate::systems::recorded::process::{CallOutcome, Operation, ScriptEvent};
 
 use super::{CheckOutcome, Event, History};
@@ -194,7 +194,7 @@ impl HistoryLayout<'_> {
             let item = &self.items[*index];
             let is_new = !lanes.contains(&item.lane_opener);
             lanes.extend(is_new.then_some(item.lane_opener));
-            let name = || sanitize(&self.history.events[item.lane_opener].process, MAX_PROCESS_NAME_CHARS);
+            let name = || sanitize(self.history.events[item.lane_opener].process.trim(), MAX_PROCESS_NAME_CHARS);
             (!is_new || capacity.add_lane(&name()) && capacity.add_link(&name(), "system"))
                 && capacity.add_step(Time(self.times[item.event]), &self.script_step(item))
         };
@@ -328,6 +328,6 @@ fn stored_verdict(outcome: &CheckOutcome, evidence: Vec<(String, Time)>) -> Chec
             (format!("The history is linearizable as a {}. {assumption}", model.name()), verdict, reason)
         }
     };
-    let (name, reason) = ("history".to_owned(), sanitize(&reason, MAX_REASON_CHARS));
+    let (name, reason) = ("history".to_owned(), sanitize(reason.trim(), MAX_REASON_CHARS));
     CheckRule(Property::Recorded { name, promise: description, verdict, reason, evidence })
 }
