@@ -65,8 +65,8 @@ enum Encoder {
 }
 
 pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, CliError> {
-    let path =
-        path.ok_or_else(|| CliError::new("animate needs --out: a name ending in .svg, .gif, .webm or .mp4, or a folder"))?;
+    let path = path
+        .ok_or_else(|| CliError::new("animate needs --out: a name ending in .svg, .gif, .webm or .mp4, or a folder"))?;
     let input = args.scenario.load()?;
     let is_comparison = input.link.as_ref().is_some_and(|link| link.shown.pinned.is_some());
     let min_height = if is_comparison { MIN_COMPARISON_HEIGHT } else { 0 };

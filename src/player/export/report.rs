@@ -31,7 +31,7 @@ pub fn report(timeline: &Timeline, display: &ViewState, base_url: &str) -> Repor
         format_time(timeline.now())
     );
     let mut blocks = vec![Block::Paragraph(document.summary.clone()), Block::Paragraph(scope)];
-    blocks.extend(Link { label: "Open the run at this time".to_owned(), url: url.clone() }.into_blocks());
+    blocks.push(link_block("Open the run at this time", url.clone()));
     blocks.extend(run.world.halted().map(|halt| Block::Paragraph(format!("The run halted: {halt}."))));
     blocks.extend(list_section("Actions", performed_actions(timeline)));
     blocks.extend(list_section("Skipped actions", run.skipped().iter().map(ToString::to_string).collect()));
@@ -45,7 +45,7 @@ pub fn report(timeline: &Timeline, display: &ViewState, base_url: &str) -> Repor
         blocks.push(Block::Heading(format!("Violation at {} s", violation.at)));
         blocks.push(Block::Paragraph(violation.told.clone()));
         if let Some(url) = links::to_violation(timeline, violation.which, display.clone()).map(address) {
-            blocks.extend(Link { label: "Replay the violation".to_owned(), url }.into_blocks());
+            blocks.push(link_block("Replay the violation", url));
         }
         if !violation.evidence.is_empty() {
             let evidence = violation.evidence.iter().map(|(at, event)| format!("{at} s: {event}")).collect();
@@ -56,6 +56,10 @@ pub fn report(timeline: &Timeline, display: &ViewState, base_url: &str) -> Repor
         }
     }
     Report { title: document.title.clone(), blocks, url }
+}
+
+fn link_block(label: &str, url: String) -> Block {
+    Block::Link(Link { label: label.to_owned(), url, shows_url: false })
 }
 
 fn list_section(heading: &str, items: Vec<String>) -> Vec<Block> {

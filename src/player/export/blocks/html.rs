@@ -50,8 +50,8 @@ impl Report {
                     division("report-charts", charts.iter().map(|chart| figure(chart, theme)).collect())
                 }
                 Block::Diagram(source) => element("pre", source),
-                Block::Link(Link { url, .. }) if url.starts_with('#') => element("code", url),
-                Block::Link(Link { label, url }) => {
+                Block::Link(Link { url, shows_url: true, .. }) => element("code", url),
+                Block::Link(Link { label, url, .. }) => {
                     format!("<p><a href=\"{}\" target=\"_blank\">{}</a></p>", Escaped(url), Escaped(label))
                 }
             };

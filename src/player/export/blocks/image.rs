@@ -22,14 +22,14 @@ impl Report {
     /// Returns an SVG image whose links can be clicked. Its description holds the comparison's link too.
     pub fn svg(&self) -> String {
         let (mut list, mut anchors) = (DisplayList::default(), String::new());
-        let view = self.draw(&mut list, &mut |sheet, Link { label, url }| {
+        let view = self.draw(&mut list, &mut |sheet, Link { label, url, shows_url }| {
             anchors += &format!(
                 "<a href=\"{}\"><rect y=\"{}\" width=\"100%\" height=\"{}\" fill-opacity=\"0\"/></a>\n",
                 Escaped(url),
                 sheet.area.y as u32,
                 Font::BODY.line_height() as u32
             );
-            match url.starts_with('#') {
+            match shows_url {
                 true => sheet.paragraph(url, Font::NOTE, 0.0),
                 false => sheet.paragraph(label, Font::BODY.color(ColorRole::Focus), 0.0),
             }
@@ -39,7 +39,7 @@ impl Report {
 
     /// Draws the report for a PNG, with its links as QR codes. Returns the view to paint it with.
     pub fn draw_for_pixels(&self, list: &mut DisplayList) -> View {
-        self.draw(list, &mut |sheet, Link { label, url }| match QrCode::encode_text(url, QrCodeEcc::Low) {
+        self.draw(list, &mut |sheet, Link { label, url, .. }| match QrCode::encode_text(url, QrCodeEcc::Low) {
             Ok(code) => {
                 sheet.paragraph(label, Font::NOTE, 0.0);
                 sheet.take(GAP);

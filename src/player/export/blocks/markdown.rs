@@ -29,8 +29,8 @@ impl Report {
                     format!("{legend}\n\n{}", charts.iter().map(figure).collect::<Vec<_>>().join("\n"))
                 }
                 Block::Diagram(source) => diagram(source),
-                Block::Link(Link { url, .. }) if url.starts_with('#') => format!("```text\n{url}\n```\n"),
-                Block::Link(Link { label, url }) => {
+                Block::Link(Link { url, shows_url: true, .. }) => format!("```text\n{url}\n```\n"),
+                Block::Link(Link { label, url, .. }) => {
                     format!("[{}]({})\n", MarkdownText(label), escape_link_destination(&link::for_markdown(url)))
                 }
             };

@@ -68,14 +68,8 @@ pub struct Link {
     pub label: String,
     /// Only a fragment if the simulator's address is unknown.
     pub url: String,
-}
-
-impl Link {
-    /// Returns the link, after its label if it is a fragment, which is shown as code without one.
-    pub fn into_blocks(self) -> impl Iterator<Item = Block> {
-        let label = self.url.starts_with('#').then(|| Block::Paragraph(self.label.clone()));
-        label.into_iter().chain([Block::Link(self)])
-    }
+    /// Whether the URL is written out for copying, in place of the label.
+    pub shows_url: bool,
 }
 
 pub struct Highlight {

@@ -80,7 +80,8 @@ fn example_link(a: &Timeline, &Example { end: (record, at), is_failure }: &Examp
     let view = ViewState { playing: true, views, selection, ..ViewState::default() };
     let moment = BaselineRun::from_timeline(a).into_moment(Cursor { at, steps: None });
     let label = if is_failure { tr!("Follow a failing request of A") } else { tr!("Follow a slow request of A") };
-    Link { label, url: link::address(base_url, &link::write(&moment, &view).fragment) }
+    let url = link::address(base_url, &link::write(&moment, &view).fragment);
+    Link { label, shows_url: url.starts_with('#'), url }
 }
 
 fn summary(sides: [&Timeline; 2], outcome: &Outcome, results: &Table) -> Vec<Block> {
@@ -164,12 +165,21 @@ fn assumptions(sides: [&Timeline; 2]) -> Vec<Block> {
 }
 
 fn reproduction([a, b]: [&Timeline; 2], url: &str, example: Option<Link>) -> Vec<Block> {
-    let mut blocks: Vec<Block> = example.into_iter().flat_map(Link::into_blocks).collect();
+    let mut blocks = Vec::new();
+    let is_fragment = url.starts_with('#');
+    if let Some(example) = example {
+        blocks.extend(is_fragment.then(|| Block::Paragraph(example.label.clone())));
+        blocks.push(Block::Link(example));
+    }
     let seeds = tr!("The link replays both runs exactly: A with seed {}, and B with seed {}.", a.seed(), b.seed());
     blocks.push(Block::Paragraph(seeds));
-    if url.starts_with('#') {
+    if is_fragment {
         blocks.push(Block::Note(tr!("Append it to the address of a Faultline site, or pass it to faultline compare.")));
     }
-    blocks.push(Block::Link(Link { label: tr!("Open the comparison in Faultline"), url: url.to_owned() }));
+    blocks.push(Block::Link(Link {
+        label: tr!("Open the comparison in Faultline"),
+        url: url.to_owned(),
+        shows_url: is_fragment,
+    }));
     blocks
 }
