@@ -20,9 +20,10 @@ const firstOf = (files, candidates) => candidates.map(relative).find((candidate)
 /** Returns the candidates for the `main` of a folder's package.json. @param {Files} files @param {string} folder */
 function asDeclaredMain(files, folder) {
   try {
-    const main = path.resolve(folder, JSON.parse(files.get(relative(`${folder}/package.json`)) ?? "").main);
+    const main = path.resolve(folder, JSON.parse(files.get(relative(`${folder}/package.json`))?.trim() ?? "").main);
     return [...asFile(main), ...asIndex(main)];
   } catch {
+    // There is no manifest, or it names no path.
     return [];
   }
 }
@@ -36,7 +37,8 @@ function asDeclaredMain(files, folder) {
 function findModule(files, importer, specifier) {
   const target = path.resolve(importer, "..", specifier);
   const isFolder = /(^|\/)\.{0,2}$/.test(specifier);
-  const candidates = [...(isFolder ? [] : asFile(target)), ...asDeclaredMain(files, target), ...asIndex(target)];
+  const asFolder = [...asDeclaredMain(files, target), ...asIndex(target)];
+  const candidates = isFolder ? [...asFolder, ...asFile(target)] : [...asFile(target), ...asFolder];
   const typescript = [`${target}.ts`, `${target}/index.ts`, target.replace(/js$/, "ts")];
   return firstOf(files, [...candidates, ...typescript]);
 }
