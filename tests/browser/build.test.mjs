@@ -144,11 +144,15 @@ test("a lesson of one's own is taught as it was written, and mistakes lose nothi
   await build.begin(/^Leader election on a ring/);
   await build.add("Lesson");
   await build.write("lesson.steps[1].title", "Two at once");
-  await build.write("lesson.steps[1].text", "Kill two {electer|peers}.");
-  // It is said where it is, and the rest still runs.
-  await build.editor.locator(".troubles", { hasText: "Lesson › Two at once › text" }).waitFor();
-  assert.equal(await build.field("lesson.steps[1].text").inputValue(), "Kill two {electer|peers}.");
   await build.write("lesson.steps[1].text", "Kill two {elector|peers}.");
+  await build.editor.getByRole("button", { name: "Elect a new leader" }).click();
+  const when = "lesson.steps[0].answers[0].when";
+  const expression = await build.field(when).inputValue();
+  await build.write(when, "two > 1");
+  // It is said where it is, and the rest still runs.
+  await build.editor.locator(".troubles", { hasText: "Lesson › Elect a new leader › when" }).waitFor();
+  assert.equal(await build.field(when).inputValue(), "two > 1");
+  await build.write(when, expression);
   await build.sound();
   const before = await clock(page);
   await build.write("title", "My ring");
@@ -162,7 +166,9 @@ test("a lesson of one's own is taught as it was written, and mistakes lose nothi
   await build.editor.getByRole("button", { name: "Undo edit" }).click();
   await build.sound();
   await page.locator("#close-editor").click();
-  await page.getByRole("button", { name: "Next →" }).click();
+  await page.getByRole("button", { name: "Start the lesson" }).click();
+  await page.getByRole("button", { name: /^Kill/ }).first().click();
+  await page.getByRole("button", { name: /^Next: Two at once/ }).click({ timeout: 60_000 });
   await page.getByRole("heading", { name: "Two at once" }).waitFor();
 });
 

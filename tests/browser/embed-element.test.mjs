@@ -61,7 +61,7 @@ test("without its speed attribute, a figure returns to its link's speed", async 
 
 test("a figure runs the hosted scenario that its link names", async (t) => {
   const town = { name: "town", title: "Town", groups: [{ name: "servers", kind: "server" }] };
-  const host = await serve({ pages: { "/town.json": JSON.stringify(town) } });
+  const host = await serve({ root: stage.root, pages: { "/town.json": (_, response) => response.end(JSON.stringify(town)) } });
   t.after(() => host.close());
   const page = await blog(t, `<faultline-figure src="${host.url}/?src=town.json"></faultline-figure>`, { csp: false });
   await runs(page);
