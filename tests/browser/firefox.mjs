@@ -103,8 +103,10 @@ test("the page opens and its run goes on", async (t) => {
 });
 
 test("a run that was made natively is the same here and in Chromium, to the digest", async (t) => {
+  // FAULTLINE names a binary that is already built. `cargo run` compiles the crate again after `cargo test`.
+  const [program, ...prefix] = process.env.FAULTLINE ? [process.env.FAULTLINE] : ["cargo", "run", "--quiet", "--"];
   const made = ["1~chat.kill~sender-1~2s.at~4s.end", "1~raft.at~2s.end", "1~swim.at~2s.end"].map((link) =>
-    execFileSync("cargo", ["run", "--quiet", "--", "link", link, "--at", link.match(/at~(\w+)/)[1]], { encoding: "utf8", cwd: here("../..") }).trim(),
+    execFileSync(program, [...prefix, "link", link, "--at", link.match(/at~(\w+)/)[1]], { encoding: "utf8", cwd: here("../..") }).trim(),
   );
   const chromium = await launch();
   t.after(() => chromium.close());
