@@ -19,11 +19,13 @@ const firstOf = (files, candidates) => candidates.map(relative).find((candidate)
 
 /** Returns the candidates for the `main` of a folder's package.json. @param {Files} files @param {string} folder */
 function asDeclaredMain(files, folder) {
+  const manifest = files.get(relative(`${folder}/package.json`));
+  if (manifest === undefined) return [];
   try {
-    const main = path.resolve(folder, JSON.parse(files.get(relative(`${folder}/package.json`))?.trim() ?? "").main);
+    const main = path.resolve(folder, JSON.parse(manifest.trim()).main);
     return [...asFile(main), ...asIndex(main)];
   } catch {
-    // There is no manifest, or it names no path.
+    // The manifest is not JSON, or names no path.
     return [];
   }
 }
