@@ -64,7 +64,9 @@ const HIDDEN_FIELDS: &[&str] = &["revision", "most", "over"];
 /// The fields of a lesson step that have rows. An experiment's setup, scripts and values are edited as JSON.
 const STEP_FIELDS: &[&str] = &["title", "text"];
 /// The fields of a step that have rows once it has them, because they are valid only together with others.
-const EXISTING_STEP_FIELDS: &[&str] = &["question", "answers", "result", "takeaways", "tasks"];
+const EXISTING_STEP_FIELDS: &[&str] = &["question", "answers", "result", "takeaways"];
+/// The further fields of every step in a lesson that has tasks.
+const TASK_LESSON_FIELDS: &[&str] = &["tasks", "compare"];
 
 /// The number of a component's settings that are shown initially.
 const PROMINENT_SETTING_COUNT: usize = 4;
@@ -212,10 +214,16 @@ impl Editor {
     fn field_rows(&self, path: &str, specs: &[FieldSpec], run_names: &RunNames) -> Vec<FormRow> {
         let path_of = |name: &str| if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
         let is_step = path::without_indices(path) == "lesson.steps";
-        let is_present = |name| path::get(self.tree(), &path_of(name)).is_some();
-        let has_row = |name| STEP_FIELDS.contains(&name) || EXISTING_STEP_FIELDS.contains(&name) && is_present(name);
-        let shown = specs.iter().filter(|spec| !is_step || has_row(spec.name));
+        let shown = specs.iter().filter(|spec| !is_step || self.has_step_row(path, spec.name));
         shown.map(|spec| self.row(&path_of(spec.name), spec, (spec.shape)(), run_names)).collect()
+    }
+
+    fn has_step_row(&self, step: &str, field: &str) -> bool {
+        let has_tasks =
+            || path::items(self.tree(), "lesson.steps").iter().any(|step| path::get(step, "tasks").is_some());
+        STEP_FIELDS.contains(&field)
+            || EXISTING_STEP_FIELDS.contains(&field) && path::get(self.tree(), &format!("{step}.{field}")).is_some()
+            || TASK_LESSON_FIELDS.contains(&field) && has_tasks()
     }
 
     /// Returns a row for each setting of a group or a call.
