@@ -437,7 +437,8 @@ proptest! {
             Ok(diagram) => {
                 let document = &diagram.document;
                 prop_assert!(document.has_calls() && document.groups.len() >= 2, "{text}");
-                prop_assert_eq!(&Document::from_json(&crate::scenario::schema::json(&**document)).unwrap(), &**document);
+                let reread = Document::from_json(&crate::scenario::schema::json(&**document));
+                prop_assert_eq!(reread.as_ref(), Ok(&**document), "{}", text);
                 prop_assert!(Run::new(document.clone(), 1).is_ok(), "{text}");
             }
             Err(error) => {
