@@ -15,7 +15,8 @@ const SEEKS = 300;
 const ROUNDS = 3;
 const PEOPLE = 77;
 
-const faultline = (words, input) => execFileSync("cargo", ["run", "-q", "--", ...words], { input, encoding: "utf8" }).trim();
+const [program, ...prefix] = process.env.FAULTLINE ? [process.env.FAULTLINE] : ["cargo", "run", "--quiet", "--"];
+const faultline = (words, input) => execFileSync(program, [...prefix, ...words], { input, encoding: "utf8" }).trim();
 const chat = JSON.parse(faultline(["convert", "static/scenarios/chat.toml"]));
 chat.groups.find((group) => group.kind === "client").count = PEOPLE;
 const link = faultline(["link", "-"], JSON.stringify({ ...chat, length: `${SECONDS}s` }));
