@@ -5,8 +5,8 @@ use crate::scenario::schema::{FieldSpec, Presence, Schema, Shape};
 use crate::scenario::{Document, SimAction, Tree};
 use crate::sim::{Dist, FieldKind, Micros, Time};
 
-use super::references::{self, Reference, Rename, RunNames};
-use super::{Editor, SECTIONS, catalog, defaults, path};
+use super::references::{self, Reference, RunNames};
+use super::{Editor, SECTIONS, catalog, defaults, path, rename};
 
 /// Returns the type of the value at a path, and whether it may be omitted.
 pub(super) fn shape_at(path: &str) -> Option<(Shape, Presence)> {
@@ -43,9 +43,10 @@ fn has_setting_of_kind(kind: FieldKind, name: &str) -> bool {
 impl Editor {
     pub(super) fn write_text(&mut self, path: &str, text: &str) {
         let Some((shape, presence)) = shape_at(path) else { return };
-        let text = text.trim();
+        let (text, last_valid) = (text.trim(), self.last_valid.clone());
         if text.is_empty() && presence != Presence::Required {
             return self.modify(|tree| {
+                rename::before_write(tree, &last_valid, path, text);
                 path::remove(tree, path);
                 keep_at_or_when(tree, path);
             });
@@ -59,10 +60,7 @@ impl Editor {
         }
         let key_path = path::without_indices(path);
         self.modify(|tree| {
-            let old = path::text(tree, path).to_owned();
-            if !old.is_empty() && old != text {
-                rename_references(tree, path, &key_path, &old, text);
-            }
+            rename::before_write(tree, &last_valid, path, text);
             path::set(tree, path, to_released(Reference::at_path(&key_path), defaults::parse_input(shape, text)));
             keep_at_or_when(tree, path);
             match Reference::at_path(&key_path) {
@@ -241,27 +239,6 @@ fn switch_variant(tree: &mut Tree, path: &str, variant: &FieldSpec) {
         _ => {}
     }
     path::set(tree, path, next);
-}
-
-/// Updates all references when the name of a group, a parameter or a property changes.
-fn rename_references(tree: &mut Tree, path: &str, key_path: &str, from: &str, to: &str) {
-    let prefix = |tree: &Tree| path::text(tree, &format!("{}.prefix", path::parent(path))).to_owned();
-    if matches!(path::last_two_keys(key_path), ("groups", "name" | "prefix")) {
-        // A display name would hide the new name.
-        path::remove(tree, &format!("{}.display_name", path::parent(path)));
-    }
-    let (target, members) = match path::last_two_keys(key_path) {
-        ("groups", "name") if prefix(tree).is_empty() => (Reference::Group, Some((from, to))),
-        ("groups", "name") => (Reference::Group, None),
-        // A new prefix renames only the members.
-        ("groups", "prefix") => {
-            return Rename { target: Reference::Group, from: "", to: "", members: Some((from, to)) }.apply(tree);
-        }
-        ("dials", "name") => (Reference::Parameter, None),
-        (_, "name") if key_path.starts_with("checks.") => (Reference::Property, None),
-        _ => return,
-    };
-    Rename { target, from, to, members }.apply(tree);
 }
 
 /// Removes the settings that a group's new kind does not have.

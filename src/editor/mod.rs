@@ -19,6 +19,7 @@ mod path;
 pub(crate) mod random_designs;
 mod references;
 mod regions;
+mod rename;
 mod sections;
 mod start;
 mod text;

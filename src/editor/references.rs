@@ -1,13 +1,13 @@
-//! References by name within a document: what each string refers to, which names to suggest, and renaming.
+//! References by name within a document: what each string refers to, and which names to suggest.
 
 use std::borrow::Cow;
 
 use crate::check::linear::Model;
 use crate::model::names::Vocabulary;
 use crate::model::{CHECKS, Event, KINDS, KindInfo, engine_metrics, find_kind};
-use crate::scenario::schema::{Schema, Shape};
-use crate::scenario::{Document, STATES, Tree, is_member_name};
-use crate::sim::{Field, FieldKind};
+use crate::scenario::schema::Shape;
+use crate::scenario::{STATES, Tree, is_member_name};
+use crate::sim::Field;
 use crate::trace::KIND_NAMES;
 
 use super::path;
@@ -47,6 +47,8 @@ pub enum Reference {
     Property,
     /// A parameter of this document.
     Parameter,
+    /// A chart of this document, by title. Some paths also take the ID of a panel.
+    Chart,
     /// A model for linearizability checking.
     Model,
 }
@@ -59,7 +61,9 @@ impl Reference {
             ("groups", "kind") => Reference::Kind,
             ("links", "between") | (_, "group") | ("screen", "hidden" | "collapsed") => Reference::Group,
             (_, "between" | "node" | "targets" | "sides") => Reference::Node,
-            ("happened" | "conserved" | "linearizable" | ANY_KEY, "at") => Reference::Node,
+            ("happened" | "conserved" | "linearizable" | "captions" | ANY_KEY, "at") => Reference::Node,
+            (ANY_KEY, "queue") | ("follow", "from" | "to") | ("hold", "peak") | ("story", "mark") => Reference::Node,
+            ("screen", "charts") | ("story", "center" | "peaks") | ("lines", "on") => Reference::Chart,
             ("add", "what") => Reference::GroupOrKind,
             (_, "zones") => Reference::Zone,
             (_, "field") => Reference::Setting,
@@ -240,6 +244,7 @@ pub fn suggestions(reference: Reference, path: &str, tree: &Tree, run_names: &Ru
         Reference::Parameter => {
             path::items(tree, "dials").iter().map(|parameter| self_labeled(path::text(parameter, "name"))).collect()
         }
+        Reference::Chart => options(&mut path::items(tree, "vitals").iter().map(|chart| path::text(chart, "title"))),
         Reference::Model => options(&mut Model::ALL.iter().map(|model| model.name())),
     }
 }
@@ -274,74 +279,13 @@ pub fn zones(tree: &Tree) -> Vec<String> {
     names
 }
 
-/// A rename to apply to all references.
-pub struct Rename<'a> {
-    /// The kind of name that changes.
-    pub target: Reference,
-    pub from: &'a str,
-    pub to: &'a str,
-    /// For a group, the old and the new prefix of its members.
-    pub members: Option<(&'a str, &'a str)>,
-}
-
-impl Rename<'_> {
-    /// Updates every reference in a document.
-    pub fn apply(&self, tree: &mut Tree) {
-        for_each_text(tree, Document::shape(), "", &mut |_, reference, text| {
-            if let Some(name) = self.renamed(reference, text) {
-                *text = name;
-            }
-        });
-        if self.target == Reference::Group {
-            self.apply_to_shares(tree);
-        }
-    }
-
-    /// Updates the tables of shares, in which group names are keys rather than values.
-    fn apply_to_shares(&self, tree: &mut Tree) {
-        let settings = KINDS.iter().flat_map(|kind| kind.fields());
-        let mut settings: Vec<&str> =
-            settings.filter(|field| (field.kind)() == FieldKind::Shares).map(|field| field.name).collect();
-        settings.dedup();
-        for group in path::list_mut(tree, "groups").into_iter().flatten() {
-            for name in &settings {
-                let path = format!("config.{name}");
-                let Some(Tree::Fields(mut shares)) = path::get(group, &path).cloned() else { continue };
-                shares
-                    .iter_mut()
-                    .filter(|(name, _)| name == self.from)
-                    .for_each(|(name, _)| *name = self.to.to_owned());
-                path::set(group, &path, Tree::Fields(shares));
-            }
-        }
-    }
-
-    fn renamed(&self, reference: Reference, text: &str) -> Option<String> {
-        let applies = match (self.target, reference) {
-            (Reference::Group, Reference::Group | Reference::Node | Reference::GroupOrKind) => true,
-            (target, reference) => target == reference,
-        };
-        if !applies {
-            return None;
-        }
-        if text == self.from {
-            return Some(self.to.to_owned());
-        }
-        // A selector such as `@servers:leader`.
-        if let Some(state) =
-            text.strip_prefix('@').and_then(|selector| selector.strip_prefix(self.from)?.strip_prefix(':'))
-        {
-            return Some(format!("@{}:{state}", self.to));
-        }
-        let (from, to) = self.members?;
-        let number = text.strip_prefix(from)?.strip_prefix('-')?;
-        let is_member = !number.is_empty() && number.bytes().all(|digit| digit.is_ascii_digit());
-        is_member.then(|| format!("{to}-{number}"))
-    }
-}
-
 /// Visits each string with its path and what it refers to.
-fn for_each_text(tree: &mut Tree, shape: Shape, path: &str, visit: &mut dyn FnMut(&str, Reference, &mut String)) {
+pub(super) fn for_each_text(
+    tree: &mut Tree,
+    shape: Shape,
+    path: &str,
+    visit: &mut dyn FnMut(&str, Reference, &mut String),
+) {
     match (tree, shape) {
         (Tree::Fields(fields), Shape::Fields(specs) | Shape::Choice(specs)) => {
             for (name, content) in fields {
@@ -386,7 +330,8 @@ pub fn link_index(tree: &Tree, a: &str, b: &str) -> Option<usize> {
 #[cfg(not(target_arch = "wasm32"))]
 mod tests {
     use super::*;
-    use crate::scenario::{builtin, builtins, schema};
+    use crate::scenario::schema::Schema;
+    use crate::scenario::{Document, builtin, builtins, schema};
 
     #[test]
     fn suggestions_show_standard_names_and_store_released_ones() {

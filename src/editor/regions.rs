@@ -6,7 +6,8 @@ use crate::sim::Micros;
 
 use super::design::text;
 use super::path::{self, items};
-use super::references::{Reference, Rename, draft_groups};
+use super::references::draft_groups;
+use super::rename::rename_zone;
 use super::{Editor, Insertion};
 
 /// The initial round-trip times between two regions and within one.
@@ -137,9 +138,7 @@ impl Editor {
                 if name != *region && self.is_taken(&name) {
                     return Err(RegionError::NameTaken(name));
                 }
-                for target in [Reference::Zone, Reference::Node] {
-                    Rename { target, from: region, to: &name, members: None }.apply(&mut tree);
-                }
+                rename_zone(&mut tree, region, &name);
                 regions[index].name = name;
             }
             RegionEdit::RoundTrip { between, text } => {

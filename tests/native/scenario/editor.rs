@@ -4,12 +4,13 @@ use std::rc::Rc;
 
 use faultline::editor::{Control, EditCommand, Editor, FormRow, Insertion, Page, RunNames, SECTIONS, Start, templates};
 use faultline::player::{Action, CompareAction, Player, Severity};
-use faultline::scenario::{Document, Run, SimAction, schema};
+use faultline::scenario::{Document, Run, SimAction, builtins, schema};
 use faultline::sim::{Time, Value};
 
 use crate::shared::binary::run_with_stdin;
+use crate::shared::length::quick_or_long;
 use crate::shared::player::play_step;
-use crate::shared::sim::{kill, scenario};
+use crate::shared::sim::{kill, scenario, task_lesson};
 
 /// Opens the editor on a template.
 fn open_editor(template: &str) -> Editor {
@@ -263,6 +264,56 @@ fn renaming_updates_every_reference() {
     // Removing a group removes the items that referred only to it.
     edit(&mut editor, EditCommand::Remove("groups[2]".to_owned()));
     assert!(!editor.tree().json().contains("\"manager\""));
+}
+
+#[test]
+fn renaming_anything_keeps_a_guided_lesson_valid() {
+    // Between them, these have display names, shared prefixes, and every kind of reference in a step.
+    let samples = vec!["voting", "saga", "scaling", "detectors", "tied-requests", "the-body"];
+    for name in quick_or_long(samples, builtins().collect()) {
+        let document = scenario(name);
+        let paths =
+            |list: &'static str, count, key: &'static str| (0..count).map(move |i| format!("{list}[{i}].{key}"));
+        let paths = paths("groups", document.groups.len(), "name")
+            .chain(paths("groups", document.groups.len(), "prefix"))
+            .chain(paths("dials", document.dials.len(), "name"))
+            .chain(paths("vitals", document.vitals.len(), "title"));
+        let mut editor = Editor::new(document.clone());
+        for path in paths {
+            edit(&mut editor, write(&path, "renamed"));
+            assert_eq!(editor.problems(), [], "{name}: {path}");
+            edit(&mut editor, EditCommand::Undo);
+        }
+    }
+}
+
+#[test]
+fn references_by_display_name_follow_the_prefix_as_it_is_set_and_cleared() {
+    let mut editor = Editor::new(scenario("saga"));
+    let kills =
+        |editor: &Editor, node: &str| editor.tree().json().matches(&format!(r#""kill":{{"node":"{node}""#)).count();
+    let count = kills(&editor, "orchestrator");
+    assert!(count > 0);
+    edit(&mut editor, write("groups[0].prefix", "desk"));
+    assert_eq!(kills(&editor, "desk-1"), count);
+    edit(&mut editor, write("groups[0].prefix", ""));
+    assert_eq!(kills(&editor, "agency-1"), count);
+    assert_eq!(editor.problems(), []);
+}
+
+#[test]
+fn every_step_of_a_task_lesson_has_rows_for_tasks_and_a_comparison() {
+    let rows = |editor: &Editor, step: usize| {
+        let row = editor.form(&format!("lesson.steps[{step}]"), &RunNames::default()).unwrap();
+        let Control::Rows(rows) = row.holds else { panic!("step {step} has no rows") };
+        rows.into_iter().map(|row| row.name).collect::<Vec<_>>()
+    };
+    let editor = Editor::new(Rc::new(task_lesson()));
+    // The last step has no tasks.
+    for step in [0, 6] {
+        assert_eq!(rows(&editor, step), ["title", "text", "tasks", "compare"]);
+    }
+    assert_eq!(rows(&open_editor("ring"), 0), ["title", "text", "question", "answers", "result"]);
 }
 
 #[test]
