@@ -53,7 +53,7 @@ step 'native build' cargo test --quiet --no-run
 step 'lints' make --no-print-directory check
 step 'wasm tests in Node' wasm_tests
 step 'native tests' cargo test --quiet --no-fail-fast
-[ "${1:-}" = long ] && step 'slow native tests' cargo test --quiet --lib --test native ::slow_ -- --ignored
+[ "${1:-}" = long ] && step 'slow native tests' cargo test --quiet --no-fail-fast --lib --test native ::slow_ -- --ignored
 step 'release build' release_result
 step 'browser tests' node --test --test-concurrency=2 --test-reporter=spec tests/browser/*.test.mjs
 
