@@ -30,6 +30,18 @@ fn cache_aside_loads_each_key_once_per_instance() {
 }
 
 #[test]
+fn only_early_refresh_gets_a_warning_in_a_cache_aside_cache() {
+    let mut editor = draw("users --> api --> redis & db");
+    let warnings = |editor: &Editor| Document::from_json(&editor.tree().json()).unwrap().warnings();
+    set(&mut editor, "redis", json!({ "config.protection": "early" }));
+    assert!(matches!(&warnings(&editor)[..], [only] if only.at.ends_with("config.protection")));
+    // A parameter can select a protection that works.
+    let parameter = json!({ "name": "guard", "title": "Protection", "group": "redis", "field": "protection" });
+    editor.modify(|tree| path::push(tree, "dials", parse(&parameter.to_string())));
+    assert_eq!(warnings(&editor), []);
+}
+
+#[test]
 fn jitter_spreads_the_expiry_of_entries_that_were_loaded_together() {
     let reloads = [0.0, 0.5].map(|jitter| {
         let mut editor = draw("users --> api --> redis & db");

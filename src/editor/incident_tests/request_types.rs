@@ -79,3 +79,21 @@ fn an_invalid_mix_is_the_only_error() {
     let problems = Document::from_json(&editor.tree().json()).unwrap_err();
     assert!(matches!(&problems[..], [problem] if problem.at.ends_with("mix")), "{problems:?}");
 }
+
+#[test]
+fn a_hedge_gets_no_warning_if_some_requests_are_routed_past_the_queue() {
+    let warns_of_hedge = |call: Json| {
+        let mut editor = draw("users --> sqs --> mailer\n users --> api");
+        set(&mut editor, "users", json!({ "config.hedge": "50ms", "config.mix": "browse 60%, checkout" }));
+        editor.modify(|tree| {
+            for (callee, call) in [("sqs", json!({})), ("api", call)] {
+                let link = link_index(tree, "users", callee).expect("the arrow exists");
+                path::set(tree, &format!("links[{link}].call"), parse(&call.to_string()));
+            }
+        });
+        let warnings = Document::from_json(&editor.tree().json()).unwrap().warnings();
+        warnings.iter().any(|warning| warning.at.ends_with("config.hedge"))
+    };
+    assert!(warns_of_hedge(json!({})));
+    assert!(!warns_of_hedge(json!({ "types": "checkout" })));
+}

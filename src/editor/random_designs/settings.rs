@@ -121,7 +121,7 @@ pub fn a_change_before_the_load_equals_the_same_value_from_the_start(seeds: u64)
 }
 
 pub fn a_setting_that_gets_a_warning_has_no_effect(seeds: u64) {
-    let mut checked = 0;
+    let (mut checked, mut false_warnings) = (0, Vec::new());
     for seed in 0..seeds {
         let mut design = Design::generate(seed, Style::Wild);
         let (faults, warnings) = (faults(&mut design), design.document().warnings());
@@ -134,18 +134,19 @@ pub fn a_setting_that_gets_a_warning_has_no_effect(seeds: u64) {
             if warnings.iter().any(|warning| warning.at == format!("groups[{group}].config.{}", field.name)) {
                 let config = design.groups[group]["config"].as_object_mut().expect("the setting is given");
                 let value = config.remove(field.name).expect("the setting is given");
-                assert_eq!(
-                    behavior(&design, faults.clone()),
-                    expected,
-                    "{}.{} = {value}; {design}",
-                    design.name(group),
-                    field.name
-                );
+                // A protection that has no effect is no protection, which is not the default.
+                if field.name == "protection" {
+                    config.insert(field.name.to_owned(), json!("none"));
+                }
+                if behavior(&design, faults.clone()) != expected {
+                    false_warnings.push(format!("{}.{} = {value}; {design}", design.name(group), field.name));
+                }
                 design.configure(group, json!({ field.name: value }));
                 checked += 1;
             }
         }
     }
+    assert!(false_warnings.is_empty(), "these settings have an effect:\n{}", false_warnings.join("\n"));
     assert!(checked > 50, "{checked}");
 }
 

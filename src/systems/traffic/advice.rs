@@ -11,6 +11,7 @@ use crate::systems::scaling::MulticoreMachine;
 use super::cache::Cache;
 use super::database::Database;
 use super::generator::LoadGenerator;
+use super::routes::has_routes;
 use super::wiring::{RATE_LIMITER, SERVING_KINDS, is_balancer, is_server, sends_to};
 
 pub(super) const GENERATOR: Advisor = Advisor {
@@ -182,7 +183,8 @@ fn why_database_ignores(site: Site, setting: &str) -> Option<&'static str> {
 fn why_cache_ignores(site: Site, setting: &str) -> Option<&'static str> {
     let is_cache_aside = backends(site).next().is_none();
     match setting {
-        "protection" if is_cache_aside && site.is_none_of("protection", &["early"]) => None,
+        // The callers of a cache-aside cache coalesce their misses, but nothing refreshes early.
+        "protection" if site.value("protection") != Some(Value::text("early")) => None,
         "protection" | "grace" | "beta" if is_cache_aside => Some("a cache without a backend loads nothing itself"),
         // The palette gives every cache a timeout, in case it gets a backend.
         "timeout" => None,
@@ -211,8 +213,11 @@ pub(crate) fn why_call_ignores(call: Site, callee: Site, setting: &str) -> Optio
 
 /// Explains a call setting of a component that treats all its backends as one pool.
 fn why_pool_ignores(site: Site, setting: &str) -> Option<&'static str> {
+    let is_queue = |backend: Site| backend.template().kind == Queue::KIND;
+    // A request that is routed past the queues is not a job.
+    let may_avoid_queues = || has_routes(site.template()) && !backends(site).all(is_queue);
     match setting {
-        "hedge" if backends(site).any(|backend| backend.template().kind == Queue::KIND) => Some(JOBS_ARE_NOT_HEDGED),
+        "hedge" if backends(site).any(is_queue) && !may_avoid_queues() => Some(JOBS_ARE_NOT_HEDGED),
         _ => why_calls_ignore(site, setting),
     }
 }

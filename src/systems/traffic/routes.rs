@@ -12,7 +12,7 @@ use crate::common::request::RequestMeta;
 use crate::common::request_type::{TypeFilter, weighted_index};
 use crate::common::rpc::{CallOutcome, CallPolicy, CallTarget, RpcClient, RpcPort};
 use crate::model::{ComponentKind, Message, Settings};
-use crate::sim::{Component, Config, Context, NodeId};
+use crate::sim::{Component, Config, Context, NodeId, Template};
 use crate::systems::queue::Queue;
 
 #[derive(Debug)]
@@ -38,9 +38,14 @@ pub struct Destination {
     job_id: Option<u64>,
 }
 
+/// Returns whether a caller routes its requests, instead of treating all backends as one pool.
+pub(super) fn has_routes(caller: &Template<Message>) -> bool {
+    caller.calls.iter().any(|(_, settings)| !settings.is_empty())
+}
+
 impl Routes {
     pub fn new<C: Component<Message = Message>>(cx: &Context<C>) -> Routes {
-        let arrows = &cx.templates()[cx.template() as usize].calls;
+        let caller = &cx.templates()[cx.template() as usize];
         let route = |(template, settings): &(u32, Settings)| {
             let mut config = CallConfig::default();
             // The document's validation has accepted these settings.
@@ -48,8 +53,7 @@ impl Routes {
             let share = settings.contains_key("share").then_some(config.share);
             Route { template: *template, types: config.types, share }
         };
-        let has_routes = arrows.iter().any(|(_, settings)| !settings.is_empty());
-        Routes(arrows.iter().filter(|_| has_routes).map(route).collect())
+        if has_routes(caller) { Routes(caller.calls.iter().map(route).collect()) } else { Routes::default() }
     }
 
     /// Routes a request. `job_id` is its ID if it reaches a queue.
