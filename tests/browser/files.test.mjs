@@ -96,6 +96,7 @@ const pictures = (page, type, bytes) =>
         for (let frameIndex = 0; frameIndex < decoder.tracks.selectedTrack.frameCount; frameIndex++) {
           const { image } = await decoder.decode({ frameIndex });
           sums.push(sum(image));
+          image.close();
         }
         return { sums };
       }
