@@ -7,8 +7,9 @@ export function keepMemory() {
     const made = WebAssembly[name];
     WebAssembly[name] = async (...given) => {
       const result = await made(...given);
-      const exported = Object.values((result.instance ?? result).exports ?? {});
-      window.wasmMemory ??= exported.find((one) => one instanceof WebAssembly.Memory);
+      const { exports = {} } = result.instance ?? result;
+      // The xz decoder is wasm too, and starts first. Only the app exports `figure`.
+      if ("figure" in exports) window.wasmMemory = Object.values(exports).find((one) => one instanceof WebAssembly.Memory);
       return result;
     };
   }
