@@ -39,7 +39,7 @@ help:
 	@echo '  make bench       run the benchmarks (ONLY=seeks, painting, comparing, coding, guided, loading or embeds runs one of them;'
 	@echo '                   BESIDE=DIR compares seeks and loading with another bundle)'
 	@echo '  make peers       compare the engine with other simulators'
-	@echo '  make heap        measure memory over a long run (HOURS=1 SEEKS=1000)'
+	@echo '  make heap        measure memory over a long run (HOURS=8 SEEKS=1000)'
 	@echo '  make validation  regenerate docs/reports/validation.md'
 	@echo '  make protocols   regenerate docs/reports/protocols.md (with SEEDS=50 COST_SEEDS=25: only target/protocols.md)'
 

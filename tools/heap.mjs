@@ -1,15 +1,15 @@
-// What the page keeps in memory over an hour of simulated time, run as fast as it goes, and a thousand seeks:
+// What the page keeps in memory over hours of simulated time, run as fast as it goes, and a thousand seeks:
 //
-//   make heap            HOURS=1 SEEKS=1000 LINK='#1~raft.end'
+//   make heap            HOURS=8 SEEKS=1000 LINK='#1~raft.end'
 //
-// A line at each tenth of the way. At first keyframes fill their budget (MAX_BYTES in src/timeline/snapshots.rs), which takes the
-// opening scenario three quarters of an hour; then it is to be flat: it ends with 1 if the last tenth wants a fiftieth more.
+// A line at each tenth of the way. At first keyframes fill their budget (MAX_SNAPSHOT_BYTES in src/timeline/snapshots.rs), which takes the
+// opening scenario about three hours; then it is to be flat: it ends with 1 if the last tenth wants a fiftieth more.
 
 import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";
 import { keepMemory, memory, runOn, seek } from "../tests/browser/heap.mjs";
 import { serve } from "./server.mjs";
 
-const { HOURS = "1", SEEKS = "1000", LINK = "#1~chat.at~1s.end" } = process.env;
+const { HOURS = "8", SEEKS = "1000", LINK = "#1~chat.at~1s.end" } = process.env;
 const PARTS = 10;
 
 const host = await serve({ root: DIST });

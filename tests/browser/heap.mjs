@@ -1,4 +1,4 @@
-// What the page keeps in memory while it runs fast and goes to and fro: `make heap` for an hour and a thousand seeks, a test
+// What the page keeps in memory while it runs fast and goes to and fro: `make heap` for hours and a thousand seeks, a test
 // for a few minutes.
 
 /** For a context, before the page: the wasm's memory where it can be asked for. */
