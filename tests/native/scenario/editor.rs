@@ -294,8 +294,8 @@ fn references_by_display_name_follow_the_prefix_as_it_is_set_and_cleared() {
         |editor: &Editor, node: &str| editor.tree().json().matches(&format!(r#""kill":{{"node":"{node}""#)).count();
     let count = kills(&editor, "orchestrator");
     assert!(count > 0);
-    edit(&mut editor, write("groups[0].prefix", "desk"));
-    assert_eq!(kills(&editor, "desk-1"), count);
+    edit(&mut editor, write("groups[0].prefix", "booking"));
+    assert_eq!(kills(&editor, "booking-1"), count);
     edit(&mut editor, write("groups[0].prefix", ""));
     assert_eq!(kills(&editor, "agency-1"), count);
     assert_eq!(editor.problems(), []);
