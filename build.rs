@@ -1,183 +1,91 @@
 //! Compiles the documents in static/scenarios, static/course and static/templates into the crate as JSON, so that the
 //! page needs no TOML parser and a new scenario needs no list entry. The tests validate the documents.
 //! Also turns the icons into polylines.
+//!
+//! With the argument `sources`, it only prints the scenarios and exercises as JSON, for tools/scenario-files.mjs.
 #![expect(clippy::disallowed_methods, reason = "a build script reads and writes files")]
 
-use std::path::{Path, PathBuf};
-use std::{env, fs};
+#[path = "src/scenario/builtin/folder.rs"]
+mod folder;
+#[path = "src/scenario/builtin/sources.rs"]
+mod sources;
 
-use serde_json::{Map, Value};
+use std::path::{Path, PathBuf};
+use std::{env, fs, process};
+
+use serde_json::Value;
 use svgtypes::{SimplePathSegment as Segment, SimplifyingPathParser};
 
-/// The values of `gallery.category`, in the order of the scenario picker.
-const CATEGORIES: [&str; 12] = [
-    "Fundamentals",
-    "Case studies",
-    "Real outages",
-    "Consensus",
-    "Replication",
-    "Transactions",
-    "Time and ordering",
-    "Membership and gossip",
-    "Load balancing and overload",
-    "Caching and sharding",
-    "Messaging",
-    "Fault tolerance",
-];
+use folder::SourceError;
+use sources::{Source, Sources};
 
 /// The scenario that every build contains, because an invalid link falls back to it.
 const DEFAULT_SCENARIO: &str = "chat";
-const REVISIONS_FOLDER: &str = "static/revisions";
+const STATIC: &str = "static";
 
 fn main() {
-    write("scenarios.rs", &scenarios());
+    let sources = or_exit(folder::read_sources(Path::new(STATIC)));
+    if env::args().nth(1).is_some_and(|argument| argument == "sources") {
+        println!("{}", serde_json::to_string(&sources).expect("the sources are plain data"));
+        return;
+    }
+    configure();
+    write("scenarios.rs", &scenarios(&sources));
     write("course.rs", &course());
     write("templates.rs", &templates());
     write("glossary.rs", &glossary());
     write("icons.rs", &icons());
 }
 
-/// A built-in scenario or exercise.
-struct Builtin {
-    path: PathBuf,
-    name: String,
-    document: Value,
-    /// The `gallery` table, which is not part of the document.
-    gallery: Value,
+fn or_exit<T>(result: Result<T, SourceError>) -> T {
+    result.unwrap_or_else(|error| {
+        eprintln!("{error}");
+        process::exit(1)
+    })
 }
 
-impl Builtin {
-    fn new(path: PathBuf, mut document: Value) -> Builtin {
-        let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let gallery = document.as_object_mut().and_then(|fields| fields.remove("gallery")).unwrap_or_default();
-        Builtin { path, name, document, gallery }
+/// Sets `cfg(development)` for the dev profile in a checkout, where .cargo/config.toml sets `FAULTLINE_STATIC`. Such a
+/// build reads the scenarios when it starts, so editing them must not make Cargo compile it again.
+fn configure() {
+    println!("cargo:rustc-check-cfg=cfg(development)");
+    println!("cargo:rerun-if-env-changed=FAULTLINE_STATIC");
+    let is_development =
+        env::var("PROFILE").is_ok_and(|profile| profile == "debug") && env::var_os("FAULTLINE_STATIC").is_some();
+    if is_development {
+        println!("cargo:rustc-cfg=development");
+        return;
     }
-
-    fn invalid(&self, problem: &str) -> ! {
-        panic!("{}: {problem}", self.path.display())
+    for name in folder::FOLDERS {
+        println!("cargo:rerun-if-changed={STATIC}/{name}");
     }
-
-    fn order(&self) -> u64 {
-        self.gallery["order"].as_u64().unwrap_or_else(|| self.invalid("gallery.order must be a whole number"))
-    }
-
-    /// Returns the earlier revisions that links can name, the latest first. `static/revisions/NAME-N.toml` has what
-    /// revision N had in place of the next: whole top-level keys, and lesson steps by number in `steps`.
-    fn earlier_revisions(&self) -> Vec<(u64, Value)> {
-        let (mut document, mut earlier) = (self.document.clone(), Vec::new());
-        for revision in (1..self.document["revision"].as_u64().unwrap_or(1)).rev() {
-            let path = Path::new(REVISIONS_FOLDER).join(format!("{}-{revision}.toml", self.name));
-            if !path.exists() {
-                break;
-            }
-            let Value::Object(mut changes) = read_toml(&path) else { break };
-            for (number, step) in changes.remove("steps").iter().filter_map(Value::as_object).flatten() {
-                let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
-                let slot = index.and_then(|index| document["lesson"]["steps"].get_mut(index));
-                *slot.unwrap_or_else(|| panic!("{}: the lesson has no step {number}", path.display())) = step.clone();
-            }
-            changes.into_iter().for_each(|(key, value)| document[key] = value);
-            document["revision"] = revision.into();
-            earlier.push((revision, document.clone()));
-        }
-        earlier
-    }
-
-    /// Returns the source of its `Entry`. If there are `downloads`, the document goes there instead of into the entry.
-    fn entry(&self, downloads: Option<&mut Map<String, Value>>) -> String {
-        let Builtin { name, document, gallery, .. } = self;
-        let difficulty = match gallery["difficulty"].as_str() {
-            Some("beginner") => "Beginner",
-            Some("intermediate") => "Intermediate",
-            Some("advanced") => "Advanced",
-            _ => self.invalid("gallery.difficulty must be beginner, intermediate or advanced"),
-        };
-        let keywords: Vec<&str> =
-            gallery["keywords"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-        let (title, json) = (document["title"].as_str().unwrap_or(name), document.to_string());
-        let earlier = self.earlier_revisions();
-        let revisions: Vec<u64> = earlier.iter().map(|(revision, _)| *revision).collect();
-        let lines: Vec<String> = [json].into_iter().chain(earlier.iter().map(|(_, old)| old.to_string())).collect();
-        let json = match downloads {
-            Some(downloads) if name != DEFAULT_SCENARIO => {
-                downloads.insert(name.clone(), lines.join("\n").into());
-                None
-            }
-            _ => Some(lines.join("\n")),
-        };
-        let [paper_title, url] = ["title", "url"].map(|key| gallery["paper"][key].as_str().unwrap_or_default());
-        let paper = format!("Paper {{ title: {paper_title:?}, url: {url:?} }}");
-        format!(
-            "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty}, keywords: &{keywords:?}, paper: {paper}, earlier: &{revisions:?}, json: {json:?} }},\n"
-        )
-    }
-}
-
-/// Reads the exercises in the order of the course. The scripts in an exercise's folder become its `code.files`,
-/// and those of the later stages that continue it.
-fn exercises() -> Vec<Builtin> {
-    const FOLDER: &str = "static/course";
-    println!("cargo:rerun-if-changed={FOLDER}");
-    let exercise = |folder: PathBuf| {
-        let mut document = read_toml(&folder.join("exercise.toml"));
-        for path in files_in(&folder).iter().filter(|path| path.extension().is_some_and(|extension| extension == "js"))
-        {
-            let name = path.file_name().unwrap_or_default().to_string_lossy();
-            // A checkout with Windows line endings must build the same document.
-            document["code"]["files"][&*name] = read(path).replace("\r\n", "\n").into();
-        }
-        Builtin::new(folder, document)
-    };
-    let folders = files_in(Path::new(FOLDER)).into_iter().filter(|path| path.is_dir());
-    let mut exercises: Vec<Builtin> = folders.map(exercise).collect();
-    exercises.sort_by_key(Builtin::order);
-    for index in 1..exercises.len() {
-        if exercises[index].document["exercise"]["continues"] == *exercises[index - 1].name {
-            exercises[index].document["code"] = exercises[index - 1].document["code"].clone();
-        }
-    }
-    exercises
 }
 
 /// The source that src/scenario/builtin.rs includes.
-fn scenarios() -> String {
-    println!("cargo:rerun-if-changed={REVISIONS_FOLDER}");
-    let mut entries = String::new();
+fn scenarios(sources: &Sources) -> String {
     let is_site = env::var_os("CARGO_FEATURE_SITE").is_some()
         && env::var_os("CARGO_CFG_TARGET_ARCH").is_some_and(|architecture| architecture == "wasm32");
-    let mut downloads = is_site.then(Map::new);
-    let mut categories = CATEGORIES.map(|category| (category, Vec::new()));
-    for (path, document) in documents("static/scenarios") {
-        let scenario = Builtin::new(path, document);
-        if scenario.gallery.is_null() {
-            scenario.invalid("add `gallery = { category = \"…\", order = 1, difficulty = \"beginner\" }`");
-        }
-        let Some((_, members)) = categories.iter_mut().find(|(category, _)| scenario.gallery["category"] == *category)
-        else {
-            scenario.invalid(&format!("gallery.category must be one of {CATEGORIES:?}"))
-        };
-        entries += &scenario.entry(downloads.as_mut());
-        members.push((scenario.order(), scenario.name));
+    let mut entries = String::new();
+    for source in &sources.entries {
+        let Source { name, title, difficulty, keywords, paper_title, paper_url, earlier, json } = source;
+        let is_download = is_site && name != DEFAULT_SCENARIO;
+        let json = if is_download { None } else { Some(json) };
+        let paper = format!("Paper {{ title: {paper_title:?}, url: {paper_url:?} }}");
+        entries += &format!(
+            "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty:?}, keywords: &{keywords:?}, paper: {paper}, earlier: &{earlier:?}, json: {json:?} }},\n"
+        );
     }
-    let exercises = exercises();
-    let exercise_names: Vec<&str> = exercises.iter().map(|exercise| &*exercise.name).collect();
-    entries.extend(exercises.iter().map(|exercise| exercise.entry(downloads.as_mut())));
-    if let Some(downloads) = downloads {
-        // tools/scenario-files.mjs turns each entry into a script.
-        write("downloads.json", &Value::from(downloads).to_string());
-    }
-    let rows = categories.map(|(category, mut members)| {
-        members.sort();
-        let names: Vec<String> = members.into_iter().map(|(_, name)| name).collect();
-        format!("({category:?}, &{names:?})")
-    });
+    let rows: Vec<String> =
+        sources.categories.iter().map(|(category, names)| format!("({category:?}, &{names:?})")).collect();
     format!(
         "/// The scenario that a page without a link opens.\n\
          pub const DEFAULT_SCENARIO: &str = {DEFAULT_SCENARIO:?};\n\
-         static ENTRIES: &[Entry] = &[\n{entries}];\n\
-         const EXERCISES: &[&str] = &{exercise_names:?};\n\
+         static COMPILED: Catalog = Catalog {{ entries: &[\n{entries}], exercises: &{:?}, categories: &SHELVES }};\n\
+         #[cfg(all(development, not(target_arch = \"wasm32\")))]\n\
+         const COMPILED_CHECKSUM: u32 = {};\n\
          /// Each category with the names of its scenarios, in the order that their `gallery` tables give.\n\
          pub const SHELVES: [(&str, &[&str]); {}] = [{}];\n",
+        sources.exercises,
+        or_exit(folder::checksum(Path::new(STATIC))),
         rows.len(),
         rows.join(", ")
     )
@@ -200,8 +108,11 @@ fn course() -> String {
 
 /// The source that src/editor/start.rs includes.
 fn templates() -> String {
+    const FOLDER: &str = "static/templates";
+    println!("cargo:rerun-if-changed={FOLDER}");
     let mut entries = String::new();
-    for (_, document) in documents("static/templates") {
+    for path in or_exit(folder::files_with_extension(Path::new(FOLDER), "toml")) {
+        let document = read_toml(&path);
         let [name, title, summary] = ["name", "title", "summary"].map(|key| document[key].as_str().unwrap_or_default());
         let json = document.to_string();
         entries += &format!("Template {{ name: {name:?}, title: {title:?}, summary: {summary:?}, json: {json:?} }},\n");
@@ -237,26 +148,6 @@ fn glossary() -> String {
     table("terms") + &table("metrics")
 }
 
-/// Parses the TOML files of a folder, sorted by name.
-fn documents(folder: &str) -> Vec<(PathBuf, Value)> {
-    println!("cargo:rerun-if-changed={folder}");
-    let mut paths = files_in(Path::new(folder));
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
-    let parse = |path: PathBuf| {
-        let document = read_toml(&path);
-        (path, document)
-    };
-    paths.into_iter().map(parse).collect()
-}
-
-/// Lists a folder, sorted by name.
-fn files_in(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
-    let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
-    paths.sort();
-    paths
-}
-
 /// Lists the files at the top of each system's folder, sorted by path.
 fn system_files() -> Vec<PathBuf> {
     const FOLDER: &str = "src/systems";
@@ -268,11 +159,11 @@ fn system_files() -> Vec<PathBuf> {
 }
 
 fn read(path: &Path) -> String {
-    fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+    or_exit(folder::read(path))
 }
 
 fn read_toml(path: &Path) -> Value {
-    toml::from_str(&read(path)).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+    or_exit(folder::read_toml(path))
 }
 
 fn write(name: &str, source: &str) {

@@ -253,6 +253,10 @@ fn input_paths(matches: &ArgMatches) -> Vec<String> {
 }
 
 fn execute(cli: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
+    #[cfg(development)]
+    if let Some(error) = crate::scenario::source_error() {
+        return Err(CliError::new(error));
+    }
     let path = cli.out.as_deref();
     path.map_or(Ok(()), |path| destination::refuse_input(path, inputs))?;
     let mut out = Output::new(path.filter(|path| !cli.command.writes_own_file(path)))?;

@@ -36,7 +36,7 @@ impl Transcript {
 
     /// Appends a turn at `end`, and returns the new end.
     pub fn push(&mut self, end: Position, input: &str, result: &str) -> Position {
-        debug_assert!(self.ends_at(end));
+        assert!(self.ends_at(end), "a transcript grows only at its end");
         for text in [input, result] {
             self.open.extend((text.len() as u32).to_le_bytes());
             self.open.extend(text.as_bytes());

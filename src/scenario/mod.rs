@@ -50,6 +50,10 @@ mod tree;
 mod validate;
 
 pub use action::{SimAction, UnresolvedAction};
+#[cfg(all(development, target_arch = "wasm32"))]
+pub(crate) use builtin::set_sources;
+#[cfg(all(development, not(target_arch = "wasm32")))]
+pub(crate) use builtin::source_error;
 pub use builtin::{
     DEFAULT_SCENARIO, Difficulty, Paper, SHELVES, builtin, builtins, builtins_by_category, difficulty, keywords, paper,
     search_builtins, title, titles,

@@ -548,10 +548,10 @@ impl Run {
     fn observe_records(&mut self) {
         self.history.observe(&self.new_records, &self.world);
         for record in &self.new_records {
-            debug_assert!(
-                is_declared(record, &self.world),
-                "missing from the component's METRICS or EVENTS: {record:?}"
-            );
+            if cfg!(development) {
+                let is_declared = is_declared(record, &self.world);
+                assert!(is_declared, "missing from the component's METRICS or EVENTS: {record:?}");
+            }
             match &mut self.experiment {
                 Some(experiment) => {
                     self.metrics.observe_with(record, |sample| experiment.on_sample(&self.world, record.node, sample));

@@ -39,6 +39,13 @@ pub enum OnFailure {
 }
 
 pub fn install() {
+    // tools/scenario-files.mjs adds this global to a development build.
+    #[cfg(development)]
+    if let Ok(sources) = js_sys::Reflect::get(&js_sys::global(), &"faultlineSources".into())
+        && let Some(json) = sources.as_string()
+    {
+        scenario::set_sources(&json);
+    }
     scenario::set_downloads(|name| {
         let json = downloaded(name);
         if json.is_none() {

@@ -316,11 +316,10 @@ fn check_determinism(path: &str, text: &str) -> Vec<Finding> {
     let is_test = path.ends_with("/tests.rs");
     // The wall clock stops a program whose steps are too slow to count.
     let is_backstop = ["src/js/vm/native/meter.rs", "src/js/vm/native/watchdog.rs"].contains(&path);
-    // The catalog of translations is global, and `translations.rs` checks that no run depends on it. So is the page's
+    // The catalog of translations is global, and `translations.rs` checks that no run depends on it. So is the
     // store of built-in documents, which are constants, the set of interned message types, and the JavaScript engine.
-    let is_global =
-        ["src/i18n.rs", "src/scenario/builtin/downloads.rs", "src/systems/maelstrom/intern.rs", "src/js/vm/page.rs"]
-            .contains(&path);
+    let is_global = path.starts_with("src/scenario/builtin/")
+        || ["src/i18n.rs", "src/systems/maelstrom/intern.rs", "src/js/vm/page.rs"].contains(&path);
     if top_level_module(path).is_none_or(|module| IO_MODULES.contains(&module)) || is_global || is_test || is_backstop {
         return Vec::new();
     }

@@ -122,7 +122,9 @@ impl Recording {
             deliver(&mut playback, node, &output, observer)?;
         }
         playback.advance(Cursor { at: to.run.world.now(), steps: None }, observer)?;
-        debug_assert_eq!(playback.run.digest(), to.run.digest(), "the replay differs from the run");
+        if cfg!(development) {
+            assert_eq!(playback.run.digest(), to.run.digest(), "the replay differs from the run");
+        }
         Ok(())
     }
 }
