@@ -7,8 +7,9 @@ use std::hash::Hash;
 use std::rc::Rc;
 
 use super::config::{Config, HashedConfig, Value};
+use super::cores::Cores;
+use super::inbox::Inbox;
 use super::memory::BYTES_PER_WORD;
-use super::node::{Envelope, Job};
 use super::slots::{ArmedTimer, PendingOps, PendingWrite};
 use super::zones::ZoneSet;
 use super::{
@@ -222,8 +223,8 @@ pub(super) struct HandlerEnv<'a, P: Payload> {
     pub load_rng: &'a mut RngStream,
     pub peers: &'a [Peer],
     pub templates: &'a [Template<P>],
-    pub inbox: &'a VecDeque<Envelope<P>>,
-    pub cores: &'a Vec<Option<Job<P>>>,
+    pub inbox: &'a Inbox<P>,
+    pub cores: &'a Cores<P>,
     /// The nodes with lower IDs and those with higher IDs.
     pub others: [&'a [Option<Rc<Node<P>>>]; 2],
     pub effects: &'a mut VecDeque<Effect<P>>,
@@ -330,7 +331,7 @@ impl<'a, C: Component> Context<'a, C> {
     }
     /// Returns whether this node has a message that is queued or in service.
     pub(crate) fn has_work(&self) -> bool {
-        !self.env.inbox.is_empty() || self.env.cores.iter().any(Option::is_some)
+        !self.env.inbox.is_empty() || self.env.cores.busy_count() > 0
     }
     /// Returns another node's status out of band, like a cloud provider's status check. Only a control plane that can
     /// also [`terminate`](Context::terminate) nodes may use it; a protocol must detect failures with timers.
@@ -385,16 +386,16 @@ impl<'a, C: Component> Context<'a, C> {
         let due = self.env.now + self.env.clock.to_true_duration(duration);
         *self.env.generation += 1;
         let generation = *self.env.generation;
-        let slot = self.pending.arm(timer, self.env.now, due, generation);
+        let slot = self.pending.timers.arm(ArmedTimer { timer, set_at: self.env.now, due, generation });
         self.env.effects.push_back(Effect::Timer { slot, generation, due });
     }
     /// Cancels `timer` if it is set.
     pub fn cancel(&mut self, timer: &C::Timer) {
-        self.pending.disarm(timer);
+        self.pending.timers.disarm(timer);
     }
     /// Returns whether `timer` is pending.
     pub fn is_set(&self, timer: &C::Timer) -> bool {
-        self.pending.timers.entries.iter().flatten().any(|armed| armed.timer == *timer)
+        self.pending.timers.find(timer).is_some()
     }
     /// Writes to disk after all earlier writes and the disk latency, then fires `done` as a timer. A crash before
     /// that loses both. If a write fails because the disk is full, all later writes fail until the node restarts, so
@@ -659,13 +660,13 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
     }
     fn on_timer<'a>(&'a mut self, env: EnvRef<'a, C::Message>, slot: u32, generation: u32) -> Option<&'static str> {
         self.timer_set_at(slot, generation)?;
-        let timer = self.pending.timers.entries[slot as usize].take()?.timer;
+        let timer = self.pending.timers.take(slot)?.timer;
         let name = C::timer_name(&timer);
         self.handle(env, |state, cx| state.on_timer(cx, timer));
         Some(name)
     }
     fn timer_set_at(&self, slot: u32, generation: u32) -> Option<Time> {
-        let armed = self.pending.timers.entries.get(slot as usize)?.as_ref()?;
+        let armed = self.pending.timers.get(slot)?;
         (armed.generation == generation).then_some(armed.set_at)
     }
     fn on_written<'a>(&'a mut self, env: EnvRef<'a, C::Message>, slot: u32, generation: u32) -> bool {
@@ -707,7 +708,7 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
             set: armed.set_at,
             due: armed.due,
         };
-        self.pending.timers.entries.iter().flatten().map(view).collect()
+        self.pending.timers.iter().map(view).collect()
     }
     fn get_setting(&self, field: &str) -> Option<Value> {
         self.config.get(field)

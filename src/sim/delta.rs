@@ -3,12 +3,13 @@
 //! Writing to a node copies all of it, although its name, machine and most links are unchanged. That suits a mostly
 //! idle node, since later snapshots share the copy. A busy node would need a full copy in every snapshot.
 
-use std::collections::VecDeque;
 use std::rc::Rc;
 
 use super::actor::Actor;
-use super::node::{Envelope, Job, work_bytes};
-use super::{MemoryUsage, Micros, Node, Payload, RecordId, RngStream, Template, Time};
+use super::cores::Cores;
+use super::inbox::Inbox;
+use super::node::work_bytes;
+use super::{MemoryUsage, Micros, Node, Payload, RecordId, RngStream, SortedMap, Template, Time};
 
 /// A node with this many handler calls since the last snapshot will probably change again before the next.
 const BUSY_HANDLER_CALLS: u32 = 8;
@@ -23,9 +24,9 @@ pub(super) struct NodeDelta<P: Payload> {
     blocked: u32,
     busy: Micros,
     disk_free_at: Time,
-    inbox: VecDeque<Envelope<P>>,
-    cores: Vec<Option<Job<P>>>,
-    writes: Vec<(u32, RecordId)>,
+    inbox: Inbox<P>,
+    cores: Cores<P>,
+    writes: SortedMap<u32, RecordId>,
     /// The index, random stream and last arrival time of each link that has carried a message since the base.
     links: Box<[(u32, RngStream, Time)]>,
 }
@@ -42,9 +43,7 @@ impl<P: Payload> Node<P> {
     pub(super) fn split_delta(&mut self, template: &Template<P>) -> Option<(Rc<Node<P>>, NodeDelta<P>)> {
         let base = self.base.take();
         // Processor sharing and gray failures change state that the delta does not cover.
-        if std::mem::take(&mut self.handler_calls) < BUSY_HANDLER_CALLS
-            || self.lies.is_some()
-            || !self.remaining_work.is_empty()
+        if std::mem::take(&mut self.handler_calls) < BUSY_HANDLER_CALLS || self.lies.is_some() || self.shared.is_some()
         {
             return None;
         }
@@ -113,7 +112,7 @@ impl<P: Payload> Node<P> {
             // They never change.
             id: _, template: _, seat: _, name: _, kind: _, zone: _,
             // Empty in every delta-encoded node.
-            lies: _, remaining_work: _, base: _, handler_calls: _,
+            lies: _, shared: _, base: _, handler_calls: _,
         } = self;
         (*status, *disk, *clock, *slow) == (base.status, base.disk, base.clock, base.slow)
             && (*since, *since_record, *shares_updated_at) == (base.since, base.since_record, base.shares_updated_at)

@@ -1,13 +1,15 @@
 //! Nodes and their templates. A node is a component on a machine with cores, an inbox, a disk and links.
 
-use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use super::actor::{Actor, new_actor};
+use super::cores::Cores;
+use super::inbox::Inbox;
 use super::memory::BYTES_PER_WORD;
 use super::peers::Peers;
+use super::world::SharedProcessor;
 use super::{
     Appearance, Clock, Component, Digest, Dist, GrayFailure, Link, LinkProfile, MemoryUsage, Micros, Occupancy,
     Payload, RecordId, RngStream, SortedMap, Time, TimerView, Value,
@@ -268,8 +270,6 @@ pub(super) struct Job<P> {
 /// A message's total and remaining service time, tracked for shortest-first scheduling and for preempted jobs.
 #[derive(Clone, PartialEq, Hash)]
 pub(super) struct ServiceTime {
-    /// The record of its arrival.
-    pub arrival: RecordId,
     pub total: Micros,
     pub remaining: Micros,
 }
@@ -292,9 +292,9 @@ pub struct Node<P: Payload> {
     pub links: Vec<Link>,
     pub clock: Clock,
     pub(super) rng: RngStream,
-    pub(super) inbox: VecDeque<Envelope<P>>,
+    pub(super) inbox: Inbox<P>,
     pub machine: Rc<Machine>,
-    pub(super) cores: Vec<Option<Job<P>>>,
+    pub(super) cores: Cores<P>,
     /// The number of cores that the component has [blocked](super::Context::block).
     pub blocked: u32,
     pub(super) service_rng: RngStream,
@@ -315,31 +315,24 @@ pub struct Node<P: Payload> {
     pub since: Time,
     /// The record of the last status change.
     pub since_record: RecordId,
-    /// For processor sharing: each job's remaining work in 2⁻²⁰ µs, as of `shares_updated_at`.
-    pub(super) remaining_work: Vec<u64>,
+    /// For processor sharing: each job's remaining work, as of `shares_updated_at`.
+    pub(super) shared: Option<Box<SharedProcessor>>,
     pub(super) shares_updated_at: Time,
-    /// The service times that size-based and preemptive disciplines track, sorted by arrival record.
-    pub(super) service_times: Vec<ServiceTime>,
+    /// The service times that size-based and preemptive disciplines track, by arrival record.
+    pub(super) service_times: SortedMap<RecordId, ServiceTime>,
     pub(super) load_rng: RngStream,
     pub(super) disk_free_at: Time,
     /// Timers and writes that came due while it was paused.
     pub(super) overdue: Vec<OverdueEvent>,
-    /// The generation and issuing record of each pending write. Used only for the log, so not part of the digest.
-    pub(super) writes: Vec<(u32, RecordId)>,
+    /// The issuing record of each pending write, by generation. Used only for the log, so not part of the digest.
+    pub(super) writes: SortedMap<u32, RecordId>,
     /// The base state that snapshots of a busy node share ([`Node::split_delta`]). Not part of the digest.
     pub(super) base: Option<Rc<Node<P>>>,
 }
 
 /// Returns the size in bytes of a node's queued messages, running jobs and pending writes.
-pub(super) fn work_bytes<P: Payload>(
-    inbox: &VecDeque<Envelope<P>>,
-    cores: &Vec<Option<Job<P>>>,
-    writes: &Vec<(u32, RecordId)>,
-) -> usize {
-    cores.capacity() * size_of::<Option<Job<P>>>()
-        + inbox.capacity() * size_of::<Envelope<P>>()
-        + writes.capacity() * size_of::<(u32, RecordId)>()
-        + Digest::count_words(&(cores, inbox)) * BYTES_PER_WORD
+pub(super) fn work_bytes<P: Payload>(inbox: &Inbox<P>, cores: &Cores<P>, writes: &SortedMap<u32, RecordId>) -> usize {
+    cores.bytes() + inbox.bytes() + writes.bytes() + Digest::count_words(&(cores.as_slice(), inbox)) * BYTES_PER_WORD
 }
 
 /// A disk's injected faults.
@@ -386,7 +379,7 @@ impl<P: Payload> Clone for Node<P> {
             cores: self.cores.clone(),
             blocked: self.blocked,
             inbox: self.inbox.clone(),
-            remaining_work: self.remaining_work.clone(),
+            shared: self.shared.clone(),
             shares_updated_at: self.shares_updated_at,
             service_times: self.service_times.clone(),
             rng: self.rng.clone(),
@@ -441,7 +434,7 @@ impl<P: Payload> Node<P> {
             (Status::Up, _) => usize::MAX,
             _ => 0,
         };
-        Occupancy::new(self.inbox.len() as u32, self.cores.iter().flatten().take(max_busy).count() as u32)
+        Occupancy::new(self.inbox.len() as u32, self.cores.busy_count().min(max_busy) as u32)
     }
     /// Returns the queued messages, front first.
     pub fn inbox(&self) -> impl Iterator<Item = MessageView<'_, P>> {
@@ -449,7 +442,7 @@ impl<P: Payload> Node<P> {
     }
     /// Returns the messages in service.
     pub fn serving(&self) -> impl Iterator<Item = MessageView<'_, P>> {
-        self.cores.iter().flatten().map(|job| job.envelope.view(Some(job.started)))
+        self.cores.iter().map(|(_, job)| job.envelope.view(Some(job.started)))
     }
     pub fn link(&self, to: NodeId) -> Option<&Link> {
         self.link_index(to).map(|index| &self.links[index])
@@ -462,23 +455,18 @@ impl<P: Payload> Node<P> {
         self.actor.disk_carries(item)
             || self.actor.memory_carries(item)
             || self.inbox.iter().any(|envelope| envelope.message.carries(item))
-            || self.cores.iter().flatten().any(|job| job.envelope.message.carries(item))
+            || self.cores.iter().any(|(_, job)| job.envelope.message.carries(item))
     }
     /// Whether its disk holds a copy of `item`.
     pub fn disk_carries(&self, item: super::ItemId) -> bool {
         self.actor.disk_carries(item)
     }
 
-    /// Returns the first idle core. Cores are allocated on first use, since a machine may have a thousand.
+    /// Returns the first idle core, unless the machine is fully used. After scaling down, the jobs that removed cores
+    /// are finishing count too.
     pub(super) fn free_core(&self) -> Option<usize> {
-        let core = self.cores.iter().position(Option::is_none).unwrap_or(self.cores.len());
-        let cores = self.max_jobs();
-        if self.blocked > 0 {
-            return (self.cores.iter().flatten().count() + (self.blocked as usize) < cores).then_some(core);
-        }
-        // After scaling down, removed cores may still be finishing their jobs.
-        let all_busy = self.cores.len() > cores && self.cores.iter().flatten().count() >= cores;
-        (core < cores && !all_busy).then_some(core)
+        let has_capacity = self.cores.busy_count() + (self.blocked as usize) < self.max_jobs();
+        has_capacity.then(|| self.cores.first_idle())
     }
 
     /// Returns the maximum number of concurrent jobs. With processor sharing, this includes the inbox capacity.
@@ -500,20 +488,10 @@ impl<P: Payload> Node<P> {
             Discipline::Fifo | Discipline::Sharing => self.inbox.pop_front(),
             Discipline::Lifo | Discipline::LifoPreemptive => self.inbox.pop_back(),
             Discipline::Shortest | Discipline::ShortestRemaining => {
-                let remaining =
-                    self.inbox.iter().map(|envelope| self.service_time(envelope.cause).map(|time| time.remaining));
-                let (index, _) = remaining.enumerate().min_by_key(|(index, remaining)| (*remaining, *index))?;
-                self.inbox.remove(index)
+                self.inbox.remove_shortest(|envelope| Some(self.service_times.get(&envelope.cause)?.remaining.0))
             }
-            Discipline::Random => {
-                let index = self.service_rng.below(queue_len as u64) as usize;
-                self.inbox.remove(index)
-            }
-            Discipline::Priority | Discipline::PriorityPreemptive => {
-                let classes = self.inbox.iter().map(|envelope| envelope.message.class()).enumerate();
-                let (index, _) = classes.min_by_key(|(index, class)| (*class, *index))?;
-                self.inbox.remove(index)
-            }
+            Discipline::Random => self.inbox.remove_nth(self.service_rng.below(queue_len as u64) as usize),
+            Discipline::Priority | Discipline::PriorityPreemptive => self.inbox.remove_lowest_class(),
         }
     }
 
@@ -536,7 +514,8 @@ impl<P: Payload> Node<P> {
             + size_of_val(&*self.links)
             + self.links.iter().map(Link::heap_bytes).sum::<usize>()
             + self.overdue.capacity() * size_of::<OverdueEvent>()
-            + self.service_times.capacity() * size_of::<ServiceTime>()
+            + self.service_times.bytes()
+            + self.shared.as_ref().map_or(0, |shared| shared.bytes())
             + work_bytes(&self.inbox, &self.cores, &self.writes)
             + self.actor.size_bytes(usage)
     }
@@ -547,13 +526,15 @@ impl<P: Payload> Node<P> {
         (template_hash, self.status, self.since, self.slow, &self.machine, &self.links).hash(digest);
         // Hash as if all cores were allocated.
         (self.machine.cores as usize).hash(digest);
-        for core in 0..(self.machine.cores as usize).max(self.cores.len()) {
-            self.cores.get(core).unwrap_or(&None).hash(digest);
+        let projected = self.projected_cores();
+        let cores = projected.as_ref().unwrap_or(&self.cores).as_slice();
+        for core in 0..(self.machine.cores as usize).max(cores.len()) {
+            cores.get(core).unwrap_or(&None).hash(digest);
         }
         (&self.inbox, &self.rng, &self.load_rng, &self.service_rng).hash(digest);
         (self.generation, self.disk_free_at, &self.overdue, self.busy).hash(digest);
         if self.machine.discipline == Discipline::Sharing {
-            (&self.cores, &self.remaining_work, self.shares_updated_at).hash(digest);
+            (cores, self.remaining_work(), self.shares_updated_at).hash(digest);
         }
         if !self.service_times.is_empty() {
             self.service_times.hash(digest);

@@ -1,8 +1,20 @@
 //! A node's pending timers and disk writes, stored in reusable slots.
 
+mod index;
+
+use std::cell::OnceCell;
 use std::hash::{Hash, Hasher};
 
-use super::{Component, Disk, Time};
+use super::{Component, Digest, Disk, Time, work};
+use index::SlotIndex;
+
+/// With at most this many slots, a scan is faster than an index.
+const MAX_SCANNED: usize = 16;
+
+/// A value that is found by a hash.
+pub(super) trait Keyed {
+    fn key(&self) -> u64;
+}
 
 #[derive(Clone, Hash)]
 pub(super) struct ArmedTimer<T> {
@@ -17,6 +29,18 @@ pub(super) struct PendingWrite<W, T> {
     pub write: W,
     pub done: Option<T>,
     pub generation: u32,
+}
+
+impl<T: Hash> Keyed for ArmedTimer<T> {
+    fn key(&self) -> u64 {
+        Digest::of(&self.timer)
+    }
+}
+
+impl<W, T> Keyed for PendingWrite<W, T> {
+    fn key(&self) -> u64 {
+        u64::from(self.generation)
+    }
 }
 
 type PendingWriteOf<C> = PendingWrite<<<C as Component>::Disk as Disk>::Write, <C as Component>::Timer>;
@@ -41,28 +65,35 @@ impl<C: Component> PendingOps<C> {
     pub fn bytes(&self) -> usize {
         self.timers.bytes() + self.writes.bytes()
     }
-    /// Sets a timer, replacing an equal one, and returns its slot.
-    pub fn arm(&mut self, timer: C::Timer, set_at: Time, due: Time, generation: u32) -> u32 {
-        let armed = ArmedTimer { timer, set_at, due, generation };
-        match self.timers.entries.iter().position(|slot| slot.as_ref().is_some_and(|old| old.timer == armed.timer)) {
-            Some(slot) => {
-                self.timers.entries[slot] = Some(armed);
-                slot as u32
-            }
-            None => self.timers.insert(armed),
-        }
-    }
     /// Removes a finished write. Returns `None` if a crash has discarded it.
     pub fn take_write(&mut self, slot: u32, generation: u32) -> Option<PendingWriteOf<C>> {
-        let entry = self.writes.entries.get_mut(slot as usize)?;
-        entry.take_if(|write| write.generation == generation)
+        if self.writes.get(slot)?.generation != generation {
+            return None;
+        }
+        self.writes.take(slot)
+    }
+}
+
+impl<T: PartialEq + Hash> Slots<ArmedTimer<T>> {
+    /// Returns the slot of a pending timer.
+    pub fn find(&self, timer: &T) -> Option<u32> {
+        let is_match = |slot: u32| self.get(slot).is_some_and(|armed| armed.timer == *timer);
+        if let Some(index) = self.index() {
+            return index.find(Digest::of(timer), &is_match);
+        }
+        work::count(self.entries.len());
+        (0..self.entries.len() as u32).find(|slot| is_match(*slot))
+    }
+    /// Sets a timer, replacing an equal one, and returns its slot.
+    pub fn arm(&mut self, armed: ArmedTimer<T>) -> u32 {
+        let Some(slot) = self.find(&armed.timer) else { return self.insert(armed) };
+        self.entries[slot as usize] = Some(armed);
+        slot
     }
     /// Cancels a timer.
-    pub fn disarm(&mut self, timer: &C::Timer) {
-        for slot in &mut self.timers.entries {
-            if slot.as_ref().is_some_and(|armed| armed.timer == *timer) {
-                *slot = None;
-            }
+    pub fn disarm(&mut self, timer: &T) {
+        if let Some(slot) = self.find(timer) {
+            self.take(slot);
         }
     }
 }
@@ -70,28 +101,62 @@ impl<C: Component> PendingOps<C> {
 /// A slab that always reuses the lowest free slot.
 pub(super) struct Slots<T> {
     /// Trailing empty slots may be omitted.
-    pub entries: Vec<Option<T>>,
+    entries: Vec<Option<T>>,
     /// The largest number of slots ever used.
     high_water: usize,
+    /// Built when more than [`MAX_SCANNED`] slots are first searched. Snapshots do not have it.
+    index: OnceCell<Box<SlotIndex>>,
 }
 
 impl<T> Slots<T> {
     pub const fn new() -> Slots<T> {
-        Slots { entries: Vec::new(), high_water: 0 }
+        Slots { entries: Vec::new(), high_water: 0, index: OnceCell::new() }
     }
-    /// Stores `value` in the first free slot and returns its index.
-    pub fn insert(&mut self, value: T) -> u32 {
-        let slot = self.entries.iter().position(Option::is_none).unwrap_or_else(|| {
-            self.entries.push(None);
-            self.entries.len() - 1
-        });
-        self.high_water = self.high_water.max(self.entries.len());
-        self.entries[slot] = Some(value);
-        slot as u32
+    pub fn get(&self, slot: u32) -> Option<&T> {
+        self.entries.get(slot as usize)?.as_ref()
+    }
+    /// Iterates over the values in the order of their slots.
+    pub fn iter(&self) -> impl Iterator<Item = &T> {
+        work::count(self.entries.len());
+        self.entries.iter().flatten()
+    }
+    /// Frees a slot and returns its value.
+    pub fn take(&mut self, slot: u32) -> Option<T> {
+        let value = self.entries.get_mut(slot as usize)?.take()?;
+        if let Some(index) = self.index.get_mut() {
+            index.free(slot);
+        }
+        Some(value)
     }
     /// Returns the size of the slots in bytes, excluding data that they point to.
     pub fn bytes(&self) -> usize {
-        self.entries.capacity() * size_of::<Option<T>>()
+        self.entries.capacity() * size_of::<Option<T>>() + self.index.get().map_or(0, |index| index.bytes())
+    }
+}
+
+impl<T: Keyed> Slots<T> {
+    /// Stores `value` in the first free slot and returns its index.
+    pub fn insert(&mut self, value: T) -> u32 {
+        self.index();
+        let slot = match self.index.get_mut() {
+            Some(index) => index.occupy_lowest(value.key()) as usize,
+            None => self.entries.iter().position(Option::is_none).unwrap_or(self.entries.len()),
+        };
+        if slot == self.entries.len() {
+            self.entries.push(None);
+            self.high_water = self.high_water.max(self.entries.len());
+        }
+        self.entries[slot] = Some(value);
+        slot as u32
+    }
+
+    /// Returns the index, and builds it if necessary, unless the slots are few.
+    fn index(&self) -> Option<&SlotIndex> {
+        if self.entries.len() <= MAX_SCANNED {
+            return None;
+        }
+        let key_at = |slot: u32| self.get(slot).map(T::key);
+        Some(self.index.get_or_init(|| SlotIndex::new(self.entries.len() as u32, &key_at)))
     }
 }
 
@@ -100,7 +165,7 @@ impl<T: Clone> Clone for Slots<T> {
     #[inline(never)] // Components with timers of the same layout then share one copy in the wasm.
     fn clone(&self) -> Slots<T> {
         let used = self.entries.iter().rposition(Option::is_some).map_or(0, |last| last + 1);
-        Slots { entries: self.entries[..used].to_vec(), high_water: self.high_water }
+        Slots { entries: self.entries[..used].to_vec(), high_water: self.high_water, index: OnceCell::new() }
     }
 }
 
@@ -115,20 +180,48 @@ impl<T: Hash> Hash for Slots<T> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Digest;
     use super::*;
+    use crate::sim::{RngPurpose, RngStream};
+
+    fn armed(timer: u64) -> ArmedTimer<u64> {
+        ArmedTimer { timer, set_at: Time::ZERO, due: Time::ZERO, generation: 0 }
+    }
 
     #[test]
     fn a_trimmed_clone_behaves_like_the_original() {
         let mut slots = Slots::new();
-        (0..9u64).for_each(|n| assert_eq!(slots.insert((n, n)), n as u32));
-        [1, 6, 7, 8].into_iter().for_each(|slot: usize| slots.entries[slot] = None);
+        (0..9).for_each(|n| assert_eq!(slots.arm(armed(n)), n as u32));
+        [1, 6, 7, 8].iter().for_each(|timer| slots.disarm(timer));
         let mut copy = slots.clone();
         assert!(copy.bytes() < slots.bytes());
-        for (value, slot) in [(20, 1), (21, 6), (22, 7), (23, 8), (24, 9)] {
+        for (timer, slot) in [(20, 1), (21, 6), (22, 7), (23, 8), (24, 9)] {
             assert_eq!(Digest::of(&copy), Digest::of(&slots));
-            assert_eq!((slots.insert((value, 0)), copy.insert((value, 0))), (slot, slot));
+            assert_eq!((slots.arm(armed(timer)), copy.arm(armed(timer))), (slot, slot));
         }
         assert_eq!(Digest::of(&copy), Digest::of(&slots.entries));
+    }
+
+    #[test]
+    fn timers_get_the_same_slots_as_with_a_scan() {
+        let mut rng = RngStream::new(2, RngPurpose::Faults);
+        let mut slots = Slots::new();
+        let mut model = [None; 300];
+        for round in 0..6_000 {
+            let timer = rng.below(model.len() as u64);
+            let found = model.iter().position(|other| *other == Some(timer));
+            assert_eq!(slots.find(&timer), found.map(|slot| slot as u32));
+            let is_growing = round / 1_000 % 2 == 0;
+            if rng.below(10) < if is_growing { 8 } else { 1 } {
+                let slot = found.or(model.iter().position(Option::is_none)).expect("there is a slot per timer");
+                model[slot] = Some(timer);
+                assert_eq!(slots.arm(armed(timer)), slot as u32);
+            } else if let Some(slot) = found {
+                model[slot] = None;
+                slots.disarm(&timer);
+            }
+            if round % 700 == 0 {
+                slots = slots.clone();
+            }
+        }
     }
 }

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
+pub(super) use processor_sharing::SharedProcessor;
 pub(super) use topology::NodeLabel;
 
 use super::actor::{Actor, Effect, EnvRef, HandlerEnv};
@@ -388,8 +389,7 @@ impl<P: Payload> World<P> {
         if node.status == Status::Paused {
             return node.overdue.push(OverdueEvent::Write { slot, generation });
         }
-        let position = node.writes.iter().position(|(write_generation, _)| *write_generation == generation);
-        let issuer = position.map_or(RecordId(0), |index| node.writes.swap_remove(index).1);
+        let issuer = node.writes.remove(&generation).unwrap_or(RecordId(0));
         if node.disk.full || node.disk.stuck {
             let full = node.disk.full;
             if node.actor.on_write_failed(slot, generation) {
@@ -496,7 +496,7 @@ impl<P: Payload> World<P> {
                     let latency = node.machine.disk.sample(&mut node.service_rng).scaled(u64::from(node.slow));
                     node.disk_free_at = node.disk_free_at.max(now) + latency;
                     let due = node.disk_free_at;
-                    node.writes.push((generation, cause));
+                    node.writes.insert(generation, cause);
                     self.queue.push(due, ScheduledEvent::WriteDone { node: id, slot, generation });
                 }
                 Effect::Spawn { template, rotation, avoided } => {

@@ -3,6 +3,7 @@
 use crate::sim::node::OverdueEvent;
 use crate::sim::{Discipline, DropReason, Micros, NodeId, Payload, RecordId, RecordKind, Recorder, Status, Work};
 
+use super::processor_sharing::UNSCHEDULED;
 use super::{ScheduledEvent, World};
 
 impl<P: Payload> World<P> {
@@ -40,10 +41,12 @@ impl<P: Payload> World<P> {
     /// Drops a node's queued and in-service messages.
     pub(super) fn drop_work<R: Recorder<P>>(&mut self, id: NodeId, cause: RecordId, recorder: &mut R) {
         let Some(node) = self.node_mut(id) else { return };
-        let mut lost = Vec::from(std::mem::take(&mut node.inbox));
-        lost.extend(node.cores.iter_mut().filter_map(Option::take).map(|job| job.envelope));
+        let mut lost = node.inbox.take_all();
+        for core in 0..node.cores.as_slice().len() {
+            lost.extend(node.cores.take(core).map(|job| job.envelope));
+        }
         node.blocked = 0;
-        node.remaining_work.clear();
+        node.shared = None;
         node.service_times.clear();
         for envelope in lost {
             self.record_loss(cause, envelope.from, id, envelope.message, DropReason::Died, recorder);
@@ -64,10 +67,11 @@ impl<P: Payload> World<P> {
         let now = self.now;
         let Some(node) = self.node_mut(id) else { return };
         if node.machine.discipline == Discipline::Sharing {
+            node.cores = node.cores_with_projected_ends();
             node.advance_shares(now, None);
         }
         node.generation += 1;
-        for job in node.cores.iter_mut().flatten() {
+        for (_, job) in node.cores.iter_mut() {
             // The new generation invalidates the pending completion event.
             (job.remaining, job.generation) = (Some(job.due.since(now)), node.generation);
         }
@@ -98,12 +102,14 @@ impl<P: Payload> World<P> {
         let now = self.now;
         let Some(node) = super::make_mut(&mut self.nodes, id) else { return };
         let is_sharing = node.machine.discipline == Discipline::Sharing;
-        for (core, job) in (0..).zip(&mut node.cores) {
-            let Some(job) = job else { continue };
+        for (core, job) in node.cores.iter_mut() {
             job.started += pause_duration;
             job.due = now + job.remaining.take().unwrap_or_default();
-            if !is_sharing {
-                self.queue.push(job.due, ScheduledEvent::ServiceDone { node: id, core, generation: job.generation });
+            if is_sharing {
+                job.generation = UNSCHEDULED;
+            } else {
+                let done = ScheduledEvent::ServiceDone { node: id, core: core as u32, generation: job.generation };
+                self.queue.push(job.due, done);
             }
         }
         if is_sharing {
@@ -116,9 +122,9 @@ impl<P: Payload> World<P> {
     fn deliver_zero_work<R: Recorder<P>>(&mut self, id: NodeId, recorder: &mut R) {
         let Some(node) = self.node_mut(id) else { return };
         let mut ready = Vec::new();
-        for envelope in std::mem::take(&mut node.inbox) {
+        for envelope in node.inbox.take_all() {
             if node.actor.work(&envelope.message) == Work::None {
-                node.untrack_service_time(envelope.cause);
+                node.service_times.remove(&envelope.cause);
                 ready.push(envelope);
             } else {
                 node.inbox.push_back(envelope);

@@ -272,7 +272,7 @@ impl<P: Payload> World<P> {
     ) {
         let now = self.now;
         let Some(node) = self.node_mut(id) else { return };
-        let service_time = match node.service_time(envelope.cause) {
+        let service_time = match node.service_times.get(&envelope.cause) {
             Some(tracked) => tracked.remaining,
             None => node.sample_service_time(work),
         };
@@ -290,22 +290,19 @@ impl<P: Payload> World<P> {
         node.generation += 1;
         let generation = node.generation;
         let due = now + service_time;
-        if core == node.cores.len() {
-            node.cores.push(None);
-        }
-        node.cores[core] = Some(Job { envelope, started: now, due, remaining: None, generation });
+        node.cores.start(core, Job { envelope, started: now, due, remaining: None, generation });
         self.queue.push(due, ScheduledEvent::ServiceDone { node: id, core: core as u32, generation });
     }
 
     pub(super) fn on_service_done<R: Recorder<P>>(&mut self, id: NodeId, core: u32, generation: u32, recorder: &mut R) {
         let now = self.now;
-        let job = self.node(id).and_then(|node| node.cores.get(core as usize)?.as_ref());
+        let job = self.node(id).and_then(|node| node.cores.get(core as usize));
         if !job.is_some_and(|job| job.generation == generation && job.remaining.is_none()) {
             return;
         }
         self.save_occupancy::<R>(id);
         let Some(node) = self.node_mut(id) else { return };
-        let Some(job) = node.cores[core as usize].take() else { return };
+        let Some(job) = node.cores.take(core as usize) else { return };
         let service_time = job.due.since(job.started);
         let times = node.wait_and_service_time(&job.envelope, job.started, service_time);
         if node.machine.discipline == Discipline::Sharing {

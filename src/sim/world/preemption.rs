@@ -25,30 +25,12 @@ impl<P: Payload> Node<P> {
             Work::Service => self.machine.service.sample(&mut self.service_rng),
             Work::Exactly(duration) => duration,
             Work::Contended { contention, coherency } => {
-                let others = self.cores.iter().flatten().count() as u64;
+                let others = self.cores.busy_count() as u64;
                 let ppm = others * (u64::from(contention) + u64::from(coherency) * (others + 1));
                 self.machine.service.sample(&mut self.service_rng).scaled(1_000 + ppm / 1_000)
             }
         };
         base.scaled(u64::from(self.slow))
-    }
-
-    /// Returns the index in `service_times` for an arrival record, or else its insertion point.
-    #[inline]
-    fn service_time_index(&self, arrival: RecordId) -> Result<usize, usize> {
-        self.service_times.binary_search_by_key(&arrival, |tracked| tracked.arrival)
-    }
-
-    /// Returns the tracked service time for an arrival record.
-    #[inline]
-    pub(in crate::sim) fn service_time(&self, arrival: RecordId) -> Option<&ServiceTime> {
-        self.service_time_index(arrival).ok().map(|index| &self.service_times[index])
-    }
-
-    /// Stops tracking a finished or dropped message.
-    #[inline]
-    pub(super) fn untrack_service_time(&mut self, arrival: RecordId) -> Option<ServiceTime> {
-        self.service_time_index(arrival).ok().map(|index| self.service_times.remove(index))
     }
 
     /// Returns a message's total waiting and service time, given the start and length of its last service interval.
@@ -60,7 +42,7 @@ impl<P: Payload> Node<P> {
         service_time: Micros,
     ) -> (Micros, Micros) {
         let waited = started.since(envelope.arrived);
-        match self.untrack_service_time(envelope.cause) {
+        match self.service_times.remove(&envelope.cause) {
             None => (waited, service_time),
             // The job may have been preempted.
             Some(ServiceTime { total, .. }) => (Micros((waited + service_time).0.saturating_sub(total.0)), total),
@@ -68,10 +50,7 @@ impl<P: Payload> Node<P> {
     }
 
     fn track_service_time(&mut self, arrival: RecordId, total: Micros, remaining: Micros) {
-        match self.service_time_index(arrival) {
-            Ok(index) => self.service_times[index].remaining = remaining,
-            Err(index) => self.service_times.insert(index, ServiceTime { arrival, total, remaining }),
-        }
+        self.service_times.or_insert_with(arrival, || ServiceTime { total, remaining }).remaining = remaining;
     }
 
     /// Runs admission control on a dequeued message, and stops tracking it if it is shed.
@@ -80,14 +59,14 @@ impl<P: Payload> Node<P> {
         let work =
             self.actor.admit(&QueueState { now: self.clock.read(now), waited, waiting: queue_len }, &envelope.message);
         if work == Work::Shed {
-            self.untrack_service_time(envelope.cause);
+            self.service_times.remove(&envelope.cause);
         }
         work
     }
 
     /// Preempts the job on `core` and requeues it.
     fn preempt(&mut self, now: Time, core: usize) {
-        let Some(job) = self.cores[core].take() else { return };
+        let Some(job) = self.cores.take(core) else { return };
         self.busy = self.busy + now.since(job.started);
         self.track_service_time(job.envelope.cause, job.due.since(job.started), job.due.since(now));
         // It resumes as the first of its class, or as the newest arrival.
@@ -97,12 +76,27 @@ impl<P: Payload> Node<P> {
         }
     }
 
+    /// Stops serving the message from `from` with this request ID, and returns it.
+    fn abort_job(&mut self, now: Time, from: NodeId, request_id: u64) -> Option<Envelope<P>> {
+        if let Some(shared) = &self.shared {
+            let core = shared.core_of(from, request_id)?;
+            let job = self.cores.take(core)?;
+            self.advance_shares(now, Some(core));
+            return Some(job.envelope);
+        }
+        let is_target = |envelope: &Envelope<P>| envelope.from == from && envelope.message.number() == Some(request_id);
+        let (core, _) = self.cores.iter().find(|(_, job)| is_target(&job.envelope))?;
+        let job = self.cores.take(core)?;
+        self.busy = self.busy + now.since(job.started);
+        Some(job.envelope)
+    }
+
     /// Sets the service time factor in thousandths, and rescales the tracked times of queued messages.
     pub(super) fn set_slowdown(&mut self, permille: u32) {
         let before = std::mem::replace(&mut self.slow, permille).max(1);
-        for envelope in &self.inbox {
-            let Ok(index) = self.service_time_index(envelope.cause) else { continue };
-            let ServiceTime { total, remaining, .. } = &mut self.service_times[index];
+        self.inbox.forget_service_times();
+        for envelope in self.inbox.iter() {
+            let Some(ServiceTime { total, remaining }) = self.service_times.get_mut(&envelope.cause) else { continue };
             let rescaled = remaining.0.saturating_mul(permille.into()) / u64::from(before);
             (*total, *remaining) = (Micros(total.0.saturating_sub(remaining.0)) + Micros(rescaled), Micros(rescaled));
         }
@@ -110,7 +104,7 @@ impl<P: Payload> Node<P> {
 
     /// Returns the core whose job `arrival` preempts, if any.
     fn preempted_core(&self, now: Time, arrival: &Envelope<P>) -> Option<usize> {
-        let jobs = self.cores.iter().enumerate().filter_map(|(core, job)| Some((core, job.as_ref()?)));
+        let jobs = self.cores.iter();
         let core = match self.machine.discipline {
             Discipline::LifoPreemptive => {
                 jobs.min_by_key(|(_, job)| job.envelope.cause).filter(|(_, job)| job.envelope.cause < arrival.cause)
@@ -119,7 +113,7 @@ impl<P: Payload> Node<P> {
                 .max_by_key(|(_, job)| (job.envelope.message.class(), job.envelope.cause))
                 .filter(|(_, job)| job.envelope.message.class() > arrival.message.class()),
             Discipline::ShortestRemaining => {
-                let end = now + self.service_time(arrival.cause)?.remaining;
+                let end = now + self.service_times.get(&arrival.cause)?.remaining;
                 jobs.max_by_key(|(_, job)| (job.due, job.envelope.cause)).filter(|(_, job)| job.due > end)
             }
             _ => None,
@@ -160,11 +154,12 @@ impl<P: Payload> World<P> {
         let Some(node) = self.node(id).filter(|node| node.machine.discipline.is_size_based_or_preemptive()) else {
             return;
         };
-        let arrivals: Vec<_> = node.inbox.iter().filter(|envelope| envelope.cause > after).cloned().collect();
-        for envelope in arrivals {
+        let arrivals = node.inbox.positions().filter(|(_, envelope)| envelope.cause > after);
+        let arrivals: Vec<_> = arrivals.map(|(position, envelope)| (*position, envelope.clone())).collect();
+        for (position, envelope) in arrivals {
             let Some(node) = self.node_mut(id) else { return };
             let Some(core) = node.preempted_core(now, &envelope) else { continue };
-            node.inbox.retain(|other| other.cause != envelope.cause);
+            node.inbox.remove(position);
             let work = node.admit_dequeued(now, &envelope);
             if work == Work::Shed {
                 self.shed(id, envelope, recorder);
@@ -187,30 +182,17 @@ impl<P: Payload> World<P> {
     ) -> bool {
         let now = self.now;
         let Some(node) = self.node_mut(id) else { return false };
-        let is_target = |envelope: &Envelope<P>| envelope.from == from && envelope.message.number() == Some(request_id);
-        let (queue_index, before) = (node.inbox.iter().position(is_target), R::ON.then(|| node.occupancy()));
-        let envelope = if let Some(index) = queue_index {
-            node.inbox.remove(index)
-        } else {
-            let core = node.cores.iter().position(|job| job.as_ref().is_some_and(|job| is_target(&job.envelope)));
-            core.and_then(|core| {
-                let job = node.cores[core].take()?;
-                if node.machine.discipline == Discipline::Sharing {
-                    node.advance_shares(now, Some(core));
-                } else {
-                    node.busy = node.busy + now.since(job.started);
-                }
-                Some(job.envelope)
-            })
-        };
-        let Some(envelope) = envelope else { return false };
-        node.untrack_service_time(envelope.cause);
-        let is_sharing = queue_index.is_none() && node.machine.discipline == Discipline::Sharing;
+        let before = R::ON.then(|| node.occupancy());
+        let queued = node.inbox.remove_request(from, request_id);
+        let was_in_service = queued.is_none();
+        let Some(envelope) = queued.or_else(|| node.abort_job(now, from, request_id)) else { return false };
+        node.service_times.remove(&envelope.cause);
+        let is_sharing = node.machine.discipline == Discipline::Sharing;
         self.saved_occupancy = before;
         self.record_loss(envelope.cause, from, id, envelope.message, DropReason::Recalled, recorder);
-        if is_sharing {
+        if was_in_service && is_sharing {
             self.schedule_next_completion(id);
         }
-        queue_index.is_none()
+        was_in_service
     }
 }
