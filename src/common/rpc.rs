@@ -15,7 +15,7 @@
 //! Every attempt frees its slot in the end: through its response, its timeout, its cancellation or the call's deadline.
 //! An attempt that its call no longer needs, such as the loser of a hedge, is tracked until one of these.
 
-use std::collections::VecDeque;
+mod call_queue;
 
 use crate::model::TimerKind;
 use crate::sim::{Micros, NodeId, Port, SkipIfDefault, SortedMap, Time, Unhashed};
@@ -25,6 +25,7 @@ use super::balancing::{BalancingConfig, BalancingPolicy, BalancingRule, BreakerT
 use super::failure::{FailureReason, RequestResult};
 use super::request::{Message, RequestMeta};
 use super::token_bucket::TokenBucket;
+use call_queue::CallQueue;
 
 pub(crate) const TIMEOUT_TIMER: TimerKind = TimerKind::named("timeout");
 pub(crate) const RETRY_TIMER: TimerKind = TimerKind::named("retry");
@@ -202,7 +203,7 @@ pub struct RpcClient {
     last_attempt: u64,
     budget: TokenBucket,
     /// Calls queued by backpressure, in FIFO order.
-    queued: SkipIfDefault<VecDeque<u64>>,
+    queued: CallQueue,
     /// The offset of this incarnation's IDs.
     first_id: Unhashed<u64>,
     last_failure: Unhashed<FailureReason>,
@@ -225,13 +226,13 @@ impl RpcClient {
     }
     /// Returns the number of calls queued by backpressure.
     pub fn queued(&self) -> usize {
-        self.queued.0.len()
+        self.queued.len()
     }
     /// Returns whether no call is open and every slot is free.
     #[cfg(test)]
     pub(crate) fn is_idle(&self) -> bool {
         let no_slot_taken = self.chooser.servers().all(|server| self.chooser.in_flight(server) == 0);
-        self.calls.is_empty() && self.attempts.is_empty() && self.queued.0.is_empty() && no_slot_taken
+        self.calls.is_empty() && self.attempts.is_empty() && self.queued.is_empty() && no_slot_taken
     }
     /// Turns a number that starts again after a crash into one that does not.
     pub(crate) fn unique_id(&self, number: u64) -> u64 {
@@ -350,7 +351,7 @@ impl RpcClient {
         if reason != FailureReason::NoFreeSlot || self.queued() >= policy.calling.hold as usize {
             return self.fail(port, policy, call_id, reason);
         }
-        self.queued.0.push_back(call_id);
+        self.queued.push(call_id, call.rule(policy).among);
         if policy.calling.max_wait.0 > 0 {
             port.set(Timer::WaitLimit(call_id), policy.calling.max_wait);
         }
@@ -360,14 +361,10 @@ impl RpcClient {
     /// Sends the queued calls for which a server is available. The host calls it after a change of its settings.
     pub(crate) fn send_queued(&mut self, port: &mut RpcPort, policy: &CallPolicy) {
         let now = port.now();
-        while !self.queued.0.is_empty() && self.chooser.has_available(policy.rule, now) {
-            let can_send = |queued_id: &u64| {
-                self.calls.get(queued_id).is_none_or(|call| self.chooser.has_available(call.rule(policy), now))
-            };
-            let Some(next) = self.queued.0.iter().position(can_send).and_then(|index| self.queued.0.remove(index))
-            else {
-                return;
-            };
+        while !self.queued.is_empty() && self.chooser.has_available(policy.rule, now) {
+            let can_send = |among: &[NodeId]| self.chooser.has_available(BalancingRule { among, ..policy.rule }, now);
+            let Some(next) = self.queued.first_for(&can_send) else { return };
+            self.queued.remove(next);
             port.cancel(&Timer::WaitLimit(next));
             // A server is available, so there is no outcome yet.
             self.send_attempt(port, policy, next);
@@ -381,10 +378,13 @@ impl RpcClient {
     /// host takes one outcome at a time.
     fn expire_hopeless_waits(&self, port: &mut RpcPort, policy: &CallPolicy) {
         let now = port.now();
-        let is_hopeless =
-            |call: &Call| self.chooser.unavailability(call.rule(policy), now) != FailureReason::NoFreeSlot;
-        for call_id in self.queued.0.iter().filter(|call_id| self.calls.get(call_id).is_some_and(is_hopeless)) {
-            port.set(Timer::WaitLimit(*call_id), Micros::ZERO);
+        let is_hopeless = |among: &[NodeId]| {
+            self.chooser.unavailability(BalancingRule { among, ..policy.rule }, now) != FailureReason::NoFreeSlot
+        };
+        for call_id in self.queued.all_for(&is_hopeless) {
+            if self.calls.contains_key(&call_id) {
+                port.set(Timer::WaitLimit(call_id), Micros::ZERO);
+            }
         }
     }
 
@@ -530,7 +530,7 @@ impl RpcClient {
     fn send_hedge(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64) -> CallOutcome {
         let now = port.now();
         // Hedging may have been disabled since. A zero delay would then reschedule this timer forever.
-        if self.queued.0.contains(&call_id) || policy.calling.hedge == Micros::ZERO {
+        if self.queued.contains(call_id) || policy.calling.hedge == Micros::ZERO {
             return CallOutcome::Nothing;
         }
         let Some(call) = self.calls.get(&call_id) else { return CallOutcome::Nothing };
@@ -640,8 +640,7 @@ impl RpcClient {
         if call.meta.deadline.0.is_some() {
             port.cancel(&Timer::Over(call_id));
         }
-        if let Some(index) = self.queued.0.iter().position(|queued_id| *queued_id == call_id) {
-            self.queued.0.remove(index);
+        if self.queued.remove(call_id) {
             port.cancel(&Timer::WaitLimit(call_id));
         }
         port.cancel(&Timer::Hedge(call_id));

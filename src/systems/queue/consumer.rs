@@ -242,7 +242,7 @@ impl Component for Consumer {
         if let Some(deadline) = calls_deadline.filter(|deadline| *deadline > cx.now()) {
             return cx.set(Timer::Poll, deadline.since(cx.now()));
         }
-        if let finished @ Some(_) = self.dependencies.cancel(cx, |_| true) {
+        if let finished @ Some(_) = self.dependencies.cancel_oldest(cx) {
             return self.resume(cx, finished);
         }
         self.applying = None;

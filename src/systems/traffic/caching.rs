@@ -12,6 +12,8 @@
 //! A hit is never older than the TTL, plus the grace period if stale entries are served. Age counts from the start of
 //! the load, because the backend may have changed at any time since then.
 
+use std::hash::{Hash, Hasher};
+
 use crate::sim::{Micros, NodeId, RngStream, SkipIfDefault, SortedMap, Time};
 
 /// The maximum number of entries in a cache.
@@ -72,6 +74,17 @@ pub(super) struct Load {
     pub(super) waiters: Vec<Waiter>,
 }
 
+/// The loads in flight for one key. A stampede on a dead backend starts thousands.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LoadNumbers(SortedMap<u64, ()>);
+
+/// Hashes like a `Vec`, so that released digests stay the same.
+impl Hash for LoadNumbers {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        Vec::from_iter(self.0.keys().copied()).hash(state);
+    }
+}
+
 /// The result of a lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lookup {
@@ -94,7 +107,7 @@ pub struct Cache {
     /// Loads in flight, by number.
     pub(super) loads: SortedMap<u64, Load>,
     /// The numbers of the loads in flight for each key.
-    pub(super) loads_by_key: SortedMap<u64, Vec<u64>>,
+    pub(super) loads_by_key: SortedMap<u64, LoadNumbers>,
     last_load: u64,
 }
 
@@ -107,7 +120,7 @@ impl Cache {
     /// Looks up a key. Consumes exactly one random number, whatever the result.
     pub fn lookup(&mut self, policy: &CachePolicy, key: u64, waiter: Waiter, now: Time, rng: &mut RngStream) -> Lookup {
         let uniform = rng.unit();
-        let in_flight = self.loads_by_key.get(&key).map_or(0, Vec::len) as u64;
+        let in_flight = self.loads_by_key.get(&key).map_or(0, |loads| loads.0.len()) as u64;
         let Some(entry) = self.entries.get(&key).copied() else { return self.miss(policy, key, waiter, now) };
         let age = now.since(entry.load_started_at);
         let ttl = Micros(policy.ttl.0.saturating_sub(entry.jitter.0.0));
@@ -146,7 +159,7 @@ impl Cache {
 
     fn miss(&mut self, policy: &CachePolicy, key: u64, waiter: Waiter, now: Time) -> Lookup {
         let coalesce = policy.protection.coalesces();
-        let load = self.loads_by_key.get(&key).and_then(|loads| loads.first()).copied().filter(|_| coalesce);
+        let load = self.loads_by_key.get(&key).and_then(|loads| loads.0.keys().next()).copied().filter(|_| coalesce);
         if let Some(load) = load.and_then(|load| self.loads.get_mut(&load)) {
             if load.waiters.len() >= MAX_WAITING {
                 return Lookup::Full;
@@ -155,13 +168,13 @@ impl Cache {
             return Lookup::Waits;
         }
         let load = self.start_load(key, now, vec![waiter]);
-        Lookup::Load(load, self.loads_by_key.get(&key).map_or(0, Vec::len) as u64)
+        Lookup::Load(load, self.loads_by_key.get(&key).map_or(0, |loads| loads.0.len()) as u64)
     }
 
     fn start_load(&mut self, key: u64, now: Time, waiters: Vec<Waiter>) -> u64 {
         self.last_load += 1;
         self.loads.insert(self.last_load, Load { key, started_at: now, waiters });
-        self.loads_by_key.or_default(key).push(self.last_load);
+        self.loads_by_key.or_default(key).0.insert(self.last_load, ());
         self.last_load
     }
 
@@ -177,8 +190,8 @@ impl Cache {
             return (Vec::new(), Micros::ZERO);
         };
         if let Some(others) = self.loads_by_key.get_mut(&key) {
-            others.retain(|other| *other != load);
-            if others.is_empty() {
+            others.0.remove(&load);
+            if others.0.is_empty() {
                 self.loads_by_key.remove(&key);
             }
         }
@@ -207,10 +220,7 @@ impl Cache {
 
     pub(super) fn evict(&mut self, size: u32) {
         while self.entries.len() > size.clamp(1, MAX_ENTRIES) as usize {
-            let Some((last_used, key)) = self.lru.iter().next().map(|(last_used, key)| (*last_used, *key)) else {
-                return;
-            };
-            self.lru.remove(&last_used);
+            let Some((_, key)) = self.lru.pop_first() else { return };
             self.entries.remove(&key);
         }
     }

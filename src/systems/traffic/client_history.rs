@@ -6,8 +6,8 @@ use crate::sim::{SortedMap, Time};
 
 /// A type is failing if at least this many of its last 16 requests have failed.
 const MIN_RECENT_FAILURES: u32 = 4;
-/// Expired writes are forgotten whenever their number reaches a multiple of this.
-const WRITES_PER_CLEANUP: usize = 256;
+/// Expired writes are forgotten once there are this many more than twice as many as the last cleanup left.
+const MIN_WRITES_PER_CLEANUP: usize = 256;
 
 #[derive(Clone, Debug, Default, Hash)]
 pub struct ClientHistory {
@@ -15,6 +15,7 @@ pub struct ClientHistory {
     outcomes: SortedMap<Rc<str>, u16>,
     /// The time until which each recently written key is read from the primary.
     written: SortedMap<u64, Time>,
+    left_by_last_cleanup: usize,
 }
 
 impl ClientHistory {
@@ -36,8 +37,9 @@ impl ClientHistory {
 
     pub fn record_write(&mut self, key: u64, now: Time, read_primary_until: Time) {
         self.written.insert(key, read_primary_until);
-        if self.written.len().is_multiple_of(WRITES_PER_CLEANUP) {
+        if self.written.len() >= 2 * self.left_by_last_cleanup + MIN_WRITES_PER_CLEANUP {
             self.written.retain(|_, until| *until > now);
+            self.left_by_last_cleanup = self.written.len();
         }
     }
 

@@ -19,14 +19,14 @@ use crate::common::request_type::TypeNames;
 use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Message, Settings};
 use crate::sim::{
-    CompactSort, Component, Config, Context, MappedPort, Micros, NodeId, PortMapping, RngStream, SkipIfDefault,
-    SortedMap, Time,
+    CompactSort, Component, Config, Context, LazyIndex, MappedPort, Micros, NodeId, PortMapping, RngStream,
+    SkipIfDefault, SortedMap, Time,
 };
 use crate::systems::queue::Queue;
 
-use super::SqlMessage;
 use super::cache::Cache;
 use super::database::{Database, KEEPALIVE_INTERVAL};
+use super::{SqlMessage, origin_key};
 
 crate::choice! {
     /// The way in which a request calls several dependencies.
@@ -110,6 +110,7 @@ pub struct Dependencies {
     /// Cache-aside caches first, and otherwise in the order of the links.
     entries: Vec<Dependency>,
     tasks: SortedMap<u64, Task>,
+    tasks_by_origin: LazyIndex,
     last_task_id: u64,
     /// The tasks that have missed each key with each request type. The first loads it, and the others wait.
     loads: SortedMap<(u64, u32), Vec<u64>>,
@@ -152,7 +153,7 @@ impl Dependencies {
         let mut entries: Vec<Dependency> = templates[cx.template() as usize].calls.iter().map(dependency).collect();
         entries.compact_sort_by_key(|dependency| dependency.kind != DependencyKind::CacheAside);
         // A queue deduplicates by task ID, so the IDs must not repeat after a restart.
-        Dependencies { entries, tasks: SortedMap::new(), last_task_id: cx.now().0, loads: SortedMap::new() }
+        Dependencies { entries, last_task_id: cx.now().0, ..Dependencies::default() }
     }
 
     /// Applies new defaults. Calls in progress continue.
@@ -299,9 +300,14 @@ impl Dependencies {
         self.resume(cx, index, outcome)
     }
 
-    /// Abandons the first task whose origin matches.
-    pub fn cancel<C: Caller>(&mut self, cx: &mut Context<C>, matches: impl Fn((NodeId, u64)) -> bool) -> FinishedTask {
-        let task_id = *self.tasks.iter().find(|(_, task)| matches(task.origin))?.0;
+    /// Abandons the task for a sender's attempt.
+    pub fn cancel<C: Caller>(&mut self, cx: &mut Context<C>, origin: (NodeId, u64)) -> FinishedTask {
+        let task_id = self.tasks_by_origin.find(&self.tasks, &|task| origin_key(task.origin), origin_key(origin))?;
+        self.finish(cx, task_id, Err(FailureReason::TimedOut))
+    }
+
+    pub fn cancel_oldest<C: Caller>(&mut self, cx: &mut Context<C>) -> FinishedTask {
+        let task_id = *self.tasks.keys().next()?;
         self.finish(cx, task_id, Err(FailureReason::TimedOut))
     }
 

@@ -15,11 +15,12 @@ use crate::common::token_bucket::TokenBucket;
 use crate::model::names::choice_name;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
 use crate::sim::{
-    Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, SkipIfDefault, SortedMap, Time, Unhashed,
-    Work,
+    Appearance, Component, Context, LazyIndex, Machine, Micros, NodeId, PortAdapter, SkipIfDefault, SortedMap, Time,
+    Unhashed, Work,
 };
 use crate::systems::scaling::protocol::Message as Scaling;
 
+use super::origin_key;
 use super::routes::Routes;
 
 /// How long a backend's readiness announcement may be overdue before the balancer asks for it, in case it was lost.
@@ -53,6 +54,7 @@ pub struct LoadBalancer {
     pub(super) calls: RpcClient,
     /// The sender and attempt ID of each request in flight, by call ID.
     in_flight: SortedMap<u64, (NodeId, u64)>,
+    by_origin: LazyIndex,
     last_call_id: u64,
     refused: u64,
     bucket: SkipIfDefault<Option<TokenBucket>>,
@@ -189,7 +191,7 @@ impl LoadBalancer {
     /// Cancels a request that its sender no longer waits for.
     fn cancel_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64) {
         cx.abandon(from, attempt);
-        let call_id = self.in_flight.iter().find(|(_, origin)| **origin == (from, attempt)).map(|(id, _)| *id);
+        let call_id = self.by_origin.find(&self.in_flight, &|origin| origin_key(*origin), origin_key((from, attempt)));
         if let Some(id) = call_id {
             self.in_flight.remove(&id);
             let policy = call_policy(cx.config());

@@ -29,6 +29,7 @@ pub(super) use server::Server;
 
 use crate::common::rpc;
 use crate::model::{CallRole, Icon, KindInfo, System};
+use crate::sim::{IndexKey, NodeId};
 
 const BALANCER: KindInfo = KindInfo::of::<LoadBalancer>()
     .with_backend_rule(|_| true)
@@ -99,3 +100,8 @@ pub(super) const SYSTEM: System = System {
     presets: presets::PRESETS,
     ..System::EMPTY
 };
+
+/// Returns the key under which a request is found by its sender and attempt ID, when the sender cancels it.
+fn origin_key((from, attempt): (NodeId, u64)) -> IndexKey {
+    (u64::from(from.0), attempt)
+}

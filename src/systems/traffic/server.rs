@@ -19,14 +19,15 @@ use crate::common::request::{self, Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{
-    Appearance, CompactSort, Component, Context, Discipline, Dist, Machine, Micros, NodeId, PortAdapter, QueueState,
-    Shares, SkipIfDefault, SortedMap, Time, Unhashed, Work,
+    Appearance, CompactSort, Component, Context, Discipline, Dist, LazyIndex, Machine, Micros, NodeId, PortAdapter,
+    QueueState, Shares, SkipIfDefault, SortedMap, Time, Unhashed, Work,
 };
 use crate::systems::operations::protocol::OperationsEvent;
 use crate::systems::operations::telemetry::{Message as Telemetry, RequestCounters, is_sampled};
 use crate::systems::scaling::protocol::Message as Scaling;
 
 use super::dependencies::{self, CallOrder, Caller, Dependencies, FinishedTask};
+use super::origin_key;
 
 crate::config! {
     /// The settings of a server.
@@ -130,6 +131,7 @@ struct Instrumentation {
 pub struct Server {
     pub(super) calls: RpcClient,
     fan_outs: SortedMap<u64, FanOut>,
+    fan_outs_by_origin: LazyIndex,
     /// The request that each call belongs to.
     request_of_leg: SortedMap<u64, u64>,
     last_id: u64,
@@ -390,11 +392,11 @@ impl Server {
     /// Cancels a request that its sender no longer waits for.
     fn cancel_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64) {
         cx.abandon(from, attempt);
-        if let finished @ Some(_) = self.dependencies.cancel(cx, |origin| origin == (from, attempt)) {
+        if let finished @ Some(_) = self.dependencies.cancel(cx, (from, attempt)) {
             self.complete(cx, finished);
         }
-        let is_match = |fan_out: &FanOut| (fan_out.from, fan_out.attempt) == (from, attempt);
-        let request = self.fan_outs.iter().find(|(_, fan_out)| is_match(fan_out)).map(|(request, _)| *request);
+        let key_of = |fan_out: &FanOut| origin_key((fan_out.from, fan_out.attempt));
+        let request = self.fan_outs_by_origin.find(&self.fan_outs, &key_of, origin_key((from, attempt)));
         if let Some(fan_out) = request.and_then(|request| self.fan_outs.remove(&request)) {
             self.abandon_calls(cx, fan_out.legs);
         }
@@ -460,6 +462,7 @@ impl Component for Server {
             calls: RpcClient::for_incarnation(cx.restarts()),
             has_announced: Unhashed(cx.config().announce),
             fan_outs,
+            fan_outs_by_origin: LazyIndex::default(),
             request_of_leg,
             last_id: 0,
             served: 0,
