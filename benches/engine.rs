@@ -1,10 +1,11 @@
 //! Measures the cost per event relative to a baseline in the same run, since ratios are comparable across machines.
-//! `cargo bench` runs natively, `make bench` also in Node, and `-- seeks` measures only seeking.
+//! `cargo bench` runs natively, `make bench` also in Node, and `-- seeks` or `-- outages` measures only those.
 //!
 //! Each result is the median CPU time ratio over interleaved batches of the baseline and the engine, so that
 //! background load affects both equally.
 #![allow(missing_docs, clippy::disallowed_methods, clippy::disallowed_types)]
 
+mod outages;
 #[path = "phold.rs"]
 mod phold;
 
@@ -13,7 +14,7 @@ use std::hint::black_box;
 use std::rc::Rc;
 
 use faultline::model::World;
-use faultline::scenario::{Run, builtin, builtins};
+use faultline::scenario::{Document, Run, builtin, builtins};
 use faultline::sim::{Micros, Record, RecordId, Recorder, RngPurpose, RngStream, Time};
 use faultline::timeline::{Cursor, Timeline};
 
@@ -299,19 +300,51 @@ fn seek_report() -> String {
     table
 }
 
+/// The numbers of waiting requests that are compared.
+const WAITING_COUNTS: [u64; 2] = [1_000, 30_000];
+const REQUESTS_PER_BATCH: u64 = 10_000;
+const OUTAGE_BATCHES: u64 = 9;
+
+/// Times a request in each outage, with records, metrics and checks.
+fn outage_report() -> String {
+    let [few, many] = WAITING_COUNTS;
+    let mut table = String::from("\nOutages: microseconds per request, by the number of requests that wait\n");
+    let _ = writeln!(table, "  {:<28}{few:>8}{many:>8}{:>8}", "", "ratio");
+    let start = |outage: &outages::Outage, waiting: u64| {
+        let mut run = Run::new(Rc::new(Document::from_json(&outage.document).unwrap()), 1).unwrap();
+        run.run_until(Time(outages::warm_up_time(waiting)), &mut ());
+        run
+    };
+    let time_batch = |run: &mut Run| {
+        let end = run.world.now() + Micros(outages::arrival_time(REQUESTS_PER_BATCH));
+        nanos_per_event(REQUESTS_PER_BATCH, || run.run_until(end, &mut ())) / 1e3
+    };
+    for (small, large) in outages::outages(few).iter().zip(&outages::outages(many)) {
+        let mut runs = [start(small, few), start(large, many)];
+        let batches: Vec<[f64; 2]> = (0..OUTAGE_BATCHES).map(|_| runs.each_mut().map(time_batch)).collect();
+        let median = |value: fn(&[f64; 2]) -> f64| quartiles(batches.iter().map(value).collect()).1;
+        let [with_few, with_many] = [median(|batch| batch[0]), median(|batch| batch[1])];
+        let ratio = median(|batch| batch[1] / batch[0]);
+        let _ = writeln!(table, "  {:<28}{with_few:>8.2}{with_many:>8.2}{ratio:>8.2}", small.name);
+    }
+    table
+}
+
 fn main() {
     #[cfg(not(target_arch = "wasm32"))]
     {
         use std::io::Write as _;
         let only: Vec<u32> = std::env::args().filter_map(|argument| argument.parse().ok()).collect();
-        let seeks = std::env::args().any(|argument| argument == "seeks");
-        let mut table = String::new();
-        if !seeks {
-            table += &report(&only);
-        }
-        if only.is_empty() {
-            table += &seek_report();
-        }
+        let is_named = |name: &str| std::env::args().any(|argument| argument == name);
+        let table = if is_named("seeks") {
+            seek_report()
+        } else if is_named("outages") {
+            outage_report()
+        } else if only.is_empty() {
+            report(&[]) + &outage_report() + &seek_report()
+        } else {
+            report(&only)
+        };
         let _ = write!(std::io::stdout(), "\nnative\n{table}");
     }
 }
@@ -326,4 +359,10 @@ fn engine() {
 #[wasm_bindgen_test::wasm_bindgen_test]
 fn seeks() {
     wasm_bindgen_test::console_log!("\nwasm in Node\n{}", seek_report());
+}
+
+#[cfg(target_arch = "wasm32")]
+#[wasm_bindgen_test::wasm_bindgen_test]
+fn outages() {
+    wasm_bindgen_test::console_log!("\nwasm in Node\n{}", outage_report());
 }

@@ -33,6 +33,8 @@ mod label_tests;
 pub(crate) mod lesson;
 mod limits;
 pub mod manual;
+#[cfg(test)]
+mod outage_tests;
 mod parameters;
 mod parse;
 mod problem;
