@@ -36,7 +36,7 @@ help:
 	@echo '  make words       list the English strings that have no translation (SPEAK=zh-Hans; ALL=yes lists all)'
 	@echo
 	@echo 'Measure'
-	@echo '  make bench       run the benchmarks (ONLY=seeks, painting, comparing, coding, guided, loading or embeds runs one of them;'
+	@echo '  make bench       run the benchmarks (ONLY=outages, seeks, painting, comparing, coding, guided, loading or embeds runs one;'
 	@echo '                   BESIDE=DIR compares seeks and loading with another bundle)'
 	@echo '  make peers       compare the engine with other simulators'
 	@echo '  make heap        measure memory over a long run (HOURS=8 SEEKS=1000)'
@@ -44,8 +44,8 @@ help:
 	@echo '  make protocols   regenerate docs/reports/protocols.md (with SEEDS=50 COST_SEEDS=25: only target/protocols.md)'
 
 serve:
-	@$(SETUP) trunk
-	FAULTLINE_SERVING=1 trunk serve --dist $(PAGE) --port $(PORT)
+	@$(SETUP) node trunk
+	@node tools/serve.mjs $(PAGE) $(PORT)
 
 page:
 	@$(SETUP) trunk

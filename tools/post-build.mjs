@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { buildSync, transformSync } from "esbuild";
 import { addEngineFiles, ENGINES } from "./engine-files.mjs";
 import { addQuickJsFiles } from "./quickjs-files.mjs";
-import { addScenarioFiles, isExerciseFile } from "./scenario-files.mjs";
+import { addDevelopmentSources, addScenarioFiles, isExerciseFile, readSources } from "./scenario-files.mjs";
 import { addSiteFiles } from "./site-files.mjs";
 import { addVersion } from "./version.mjs";
 import { addWorkspaceFiles } from "./workspace-files.mjs";
@@ -39,7 +39,8 @@ const files = () =>
 
 addQuickJsFiles(bundle, release);
 addSiteFiles(bundle, { release, siteUrl });
-const scenarios = addScenarioFiles(bundle, release);
+const sources = readSources(release);
+const scenarios = addScenarioFiles(bundle, sources);
 
 // The JSON files of each language become one script, which lang.js loads.
 mkdirSync(join(bundle, "lang"), { recursive: true });
@@ -93,4 +94,5 @@ if (release) {
   edit("offline.js", (script) => script.replace("@version@", version).replace("/* @files@ */", entries));
 } else {
   write("offline.js", UNREGISTER);
+  addDevelopmentSources(bundle, sources);
 }

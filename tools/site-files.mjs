@@ -6,10 +6,10 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { SCENARIO_FOLDERS } from "./scenario-files.mjs";
 
 const GENERATED = ["posters", "motion", "steps", "s", "gallery.html", "glossary.html", "search.json"];
 const GALLERY_TEMPLATE = "static/site/gallery.html";
-const SCENARIO_FOLDERS = ["static/scenarios", "static/course"];
 const CACHE = join(process.env.CARGO_TARGET_DIR ?? "target", "site");
 const GENERATOR_PID = `${CACHE}.pid`;
 const PLACEHOLDER = `<!doctype html><html lang="en"><meta http-equiv="refresh" content="5"><title>Faultline</title>
@@ -58,8 +58,16 @@ function isGenerating() {
  */
 function generateInBackground(bundle) {
   for (const page of ["gallery.html", "glossary.html"]) writeFileSync(join(bundle, page), PLACEHOLDER);
+  startGenerator(process.env.TRUNK_DIST_DIR ?? "");
+}
+
+/**
+ * Starts a process that brings the files in the served folder up to date, unless one is running.
+ * @param {string} served
+ */
+export function startGenerator(served) {
   if (isGenerating()) return;
-  const generator = spawn(process.execPath, [fileURLToPath(import.meta.url), process.env.TRUNK_DIST_DIR ?? ""], { stdio: "inherit" });
+  const generator = spawn(process.execPath, [fileURLToPath(import.meta.url), served], { stdio: "inherit" });
   generator.unref();
   mkdirSync(dirname(GENERATOR_PID), { recursive: true });
   writeFileSync(GENERATOR_PID, String(generator.pid));
