@@ -18,6 +18,11 @@ pub const FIRST_SNAPSHOT_STEP: u64 = 5_000;
 pub const MAX_SNAPSHOTS: usize = 512;
 /// The memory budget for snapshots, as measured by [`Run::estimated_size`]. Three are kept regardless of size.
 pub const MAX_SNAPSHOT_BYTES: usize = 64_000_000;
+/// The share of the budget that snapshots may use once they have filled it.
+///
+/// As a run gets longer, many small snapshots give way to a few large ones, and the allocator cannot reuse all of the
+/// holes that the small ones leave. The remaining share pays for those holes, so that the heap stops growing.
+const REFILL_PERCENT: usize = 75;
 /// How much log should precede the target of a seek.
 const LOG_WINDOW: Micros = crate::model::state::LOG_WINDOW_DURATION;
 /// The maximum number of extra steps replayed to rebuild that log.
@@ -95,6 +100,8 @@ pub(super) struct SnapshotStore {
     pub dense: bool,
     /// The memory budget, in bytes.
     budget: usize,
+    /// Whether the snapshots have ever exceeded the budget. See [`REFILL_PERCENT`].
+    was_full: bool,
     /// The earliest step at which another snapshot may be due.
     next_due_step: u64,
     /// The current spacing of snapshots, in steps.
@@ -107,6 +114,7 @@ impl SnapshotStore {
             snapshots: vec![Snapshot::initial()],
             dense: false,
             budget: MAX_SNAPSHOT_BYTES,
+            was_full: false,
             next_due_step: FIRST_SNAPSHOT_STEP,
             spacing: MIN_SPACING,
         }
@@ -203,7 +211,9 @@ impl SnapshotStore {
     /// Evicts snapshots until they fit in `budget` bytes, for a run that is at this step of this branch.
     pub fn set_budget(&mut self, budget: usize, steps: u64, actions: &Rc<Vec<TimedAction>>) {
         self.budget = budget;
-        while self.snapshots.len() > MAX_SNAPSHOTS || self.snapshots.len() > 3 && self.total_bytes() > budget {
+        self.was_full |= self.total_bytes() > budget;
+        let max_bytes = if self.was_full { budget / 100 * REFILL_PERCENT } else { budget };
+        while self.snapshots.len() > MAX_SNAPSHOTS || self.snapshots.len() > 3 && self.total_bytes() > max_bytes {
             self.evict_one(steps, actions);
         }
     }
@@ -226,5 +236,28 @@ impl SnapshotStore {
         // 1.39 times the mean (2 ln 2) and the narrowest is 0.69 times the mean (ln 2).
         let reached = self.snapshots.last().map_or(0, Snapshot::steps);
         self.spacing = (reached / self.snapshots.len() as u64 * 69 / 100).max(MIN_SPACING);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::builtin;
+    use crate::timeline::Timeline;
+
+    #[test]
+    fn snapshots_fill_their_budget_only_once() {
+        const BUDGET: usize = 1_000_000;
+        let mut timeline = Timeline::new(Rc::new(builtin("chat").unwrap()), 1, Vec::new()).unwrap();
+        timeline.set_snapshot_budget(BUDGET);
+        let mut percents = Vec::new();
+        for second in 1..=120 {
+            timeline.advance(Time::ZERO + Micros::secs(second), u64::MAX);
+            percents.push(timeline.snapshot_bytes() * 100 / BUDGET);
+        }
+        let peak = percents.iter().rposition(|percent| *percent > REFILL_PERCENT).unwrap();
+        let (filling, full) = percents.split_at(peak + 1);
+        assert!(filling.is_sorted() && (90..=100).contains(&percents[peak]), "{percents:?}");
+        assert!(full.len() > 30 && full.iter().all(|percent| *percent > 50), "{percents:?}");
     }
 }
