@@ -4,6 +4,9 @@
 //! operations follow it in every linearization. It is therefore sufficient that the suffix is linearizable from that
 //! value. It is not necessary, because an earlier operation with an unknown outcome may still take effect. If the
 //! suffix fails, the whole history is checked.
+//!
+//! An outage produces no such reads. It needs none: an operation without a result may never have taken effect, so a key
+//! that has had only such operations since the last check is still linearizable.
 
 use std::rc::Rc;
 
@@ -41,6 +44,8 @@ struct OperationEvent {
     result: Option<bool>,
     /// Whether this event completes an operation that overlapped no other on its key.
     isolated: bool,
+    /// Whether this event can make a linearizable history non-linearizable.
+    is_constraint: bool,
 }
 
 impl OperationEvent {
@@ -62,6 +67,10 @@ struct PendingOp {
     op: &'static str,
     key: Option<u64>,
     isolated: bool,
+    /// Whether an operation on its key has succeeded since the call, and so may have observed its effect.
+    may_be_observed: bool,
+    /// Whether the call has a value. If not, the completion may supply one.
+    has_argument: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -148,8 +157,8 @@ impl LinearizabilityCheck {
         }
     }
 
-    /// Tracks the pending operations and sets `isolated`. Returns `None` if the event is out of sequence for its
-    /// process.
+    /// Tracks the pending operations and sets `isolated` and `is_constraint`. Returns `None` if the event is out of
+    /// sequence for its process.
     fn track_pending(&mut self, event: &mut OperationEvent) -> Option<()> {
         let (pending, client, op, key) = (self.pending.as_mut()?, (event.node, event.process), event.op, event.key);
         let position = pending.iter().position(|other| other.client == client);
@@ -159,11 +168,22 @@ impl LinearizabilityCheck {
                 .iter_mut()
                 .filter(|other| other.key == key)
                 .for_each(|other| (other.isolated, isolated) = (false, false));
-            pending.push(PendingOp { client, op, key, isolated });
+            let has_argument = event.value.as_ref().is_some_and(|value| *value != OpValue::Nothing);
+            pending.push(PendingOp { client, op, key, isolated, may_be_observed: false, has_argument });
             return position.is_none().then_some(());
         }
         let call = pending.swap_remove(position?);
         event.isolated = call.isolated;
+        event.is_constraint = match event.phase {
+            OpPhase::Fail => call.may_be_observed,
+            OpPhase::Info => !call.has_argument && !matches!(op, "read" | "get"),
+            OpPhase::Invoke | OpPhase::Ok => true,
+        };
+        if event.phase == OpPhase::Ok {
+            for other in pending.iter_mut().filter(|other| other.key == key) {
+                other.may_be_observed = true;
+            }
+        }
         ((call.op, call.key) == (op, key)).then_some(())
     }
 
@@ -191,17 +211,25 @@ impl LinearizabilityCheck {
         self.check_events(self.iter_events(), world)
     }
 
-    /// Returns a short history whose linearizability implies that of the whole. For each key with new events, it has
-    /// the suffix after the last read that [pins](OperationEvent::pinned_value) the key, preceded by an update that
-    /// produces that value.
+    /// Returns a short history whose linearizability implies that of the whole. For each key with a new constraint,
+    /// it has the suffix after the last read that [pins](OperationEvent::pinned_value) the key, preceded by an update
+    /// that produces that value. For the other keys it has only the new calls, which may still be invalid.
     fn reduced_history(&self) -> Option<Vec<OperationEvent>> {
         let CheckConfig { model, initial, .. } = *self.config;
         self.pending.as_ref().filter(|_| self.verified > 0 && (model.is_register_like() || model == Model::Counter))?;
         let (mut reduced, mut open_keys) = (Vec::new(), SortedMap::new());
+        for event in self.iter_events().rev().take(self.count - self.verified).filter(|event| event.is_constraint) {
+            open_keys.insert(event.key, ());
+        }
         // Walk the events backward.
         for (index, event) in (0..self.count).rev().zip(self.iter_events().rev()) {
             if index >= self.verified {
-                open_keys.insert(event.key, ());
+                if !open_keys.contains_key(&event.key) {
+                    if event.phase != OpPhase::Invoke {
+                        continue;
+                    }
+                    reduced.push(OperationEvent { phase: OpPhase::Info, ..event.clone() });
+                }
             } else if open_keys.is_empty() {
                 break;
             } else if !open_keys.contains_key(&event.key) {
@@ -344,6 +372,7 @@ impl Check for LinearizabilityCheck {
                 value: value.clone(),
                 result,
                 isolated: false,
+                is_constraint: false,
             });
         }
     }

@@ -117,3 +117,45 @@ fn read_that_overlaps_a_write_does_not_pin_the_value() {
     );
     assert_eq!(feed(&[read_invoke, read_ok]), 1, "the 1 is stale by now");
 }
+
+/// Observes events on one key, each as a process, a phase, an operation and a value.
+fn observe_all(check: &mut LinearizabilityCheck, events: &[(u64, OpPhase, &'static str, Option<u64>)]) {
+    let world = World::new(1, Vec::new());
+    for &(process, step, op, value) in events {
+        let value = value.map(OpValue::Number);
+        let event = Event::Operation { process, step, op, key: Some(0), value, result: None };
+        check.observe(&record_of(check.count as u64 + 1, event), &world, &mut Vec::new());
+    }
+}
+
+fn violation_kinds(check: &mut LinearizabilityCheck) -> Vec<ViolationKind> {
+    let mut violations = Vec::new();
+    check.conclude(&World::new(1, Vec::new()), &mut violations);
+    violations.iter().map(|violation| violation.kind).collect()
+}
+
+#[test]
+fn each_check_during_an_outage_covers_only_the_new_calls() {
+    let mut check = LinearizabilityCheck::new("one-copy", "", (Model::Kv, None), Micros::secs(1), None);
+    observe_all(&mut check, &[(0, OpPhase::Invoke, "write", Some(0))]);
+    assert_eq!(violation_kinds(&mut check), []);
+    for value in 1..100 {
+        let outcome = if value % 2 == 0 { OpPhase::Fail } else { OpPhase::Info };
+        observe_all(&mut check, &[(1, OpPhase::Invoke, "read", None), (0, outcome, "write", Some(value - 1))]);
+        observe_all(&mut check, &[(0, OpPhase::Invoke, "write", Some(value)), (1, outcome, "read", None)]);
+        assert_eq!(check.reduced_history().map(|events| events.len()), Some(4), "write {value}");
+        assert_eq!(violation_kinds(&mut check), []);
+    }
+    observe_all(&mut check, &[(1, OpPhase::Invoke, "enqueue", Some(1))]);
+    assert_eq!(violation_kinds(&mut check), [INVALID_HISTORY]);
+}
+
+#[test]
+fn failure_of_a_write_that_was_read_is_a_violation() {
+    let mut check = LinearizabilityCheck::new("one-copy", "", (Model::Kv, None), Micros::secs(1), None);
+    observe_all(&mut check, &[(0, OpPhase::Invoke, "write", Some(2))]);
+    observe_all(&mut check, &[(1, OpPhase::Invoke, "read", None), (1, OpPhase::Ok, "read", Some(2))]);
+    assert_eq!(violation_kinds(&mut check), []);
+    observe_all(&mut check, &[(0, OpPhase::Fail, "write", Some(2))]);
+    assert_eq!(violation_kinds(&mut check), [NOT_LINEARIZABLE]);
+}
