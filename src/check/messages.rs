@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use crate::model::{Check, CheckKind, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World};
-use crate::sim::{DropReason, MemoryUsage, Payload, RecordId};
+use crate::sim::{DropReason, MemoryUsage, Payload, RecordId, SortedMap};
 
 const NAME: &str = "messages";
 const PROPERTY: &str = "Every sent message is delivered once, lost once, or still in flight.";
@@ -18,8 +18,7 @@ const UNACCOUNTED_MESSAGE: ViolationKind = ViolationKind::new("unaccounted-messa
 /// The message conservation check. A message is identified by its send record.
 #[derive(Clone, Debug, Default)]
 struct MessageConservationCheck {
-    /// The messages in flight, in ascending order.
-    in_flight: Vec<RecordId>,
+    in_flight: SortedMap<RecordId, ()>,
     sent: u64,
     arrived: u64,
     lost: u64,
@@ -33,11 +32,7 @@ struct MessageConservationCheck {
 impl MessageConservationCheck {
     /// Removes a message from those in flight, and returns whether it was there.
     fn untrack(&mut self, sent: RecordId) -> bool {
-        let index = self.in_flight.binary_search(&sent);
-        index.is_ok_and(|index| {
-            self.in_flight.remove(index);
-            true
-        })
+        self.in_flight.remove(&sent).is_some()
     }
 
     fn report_violation(
@@ -64,7 +59,7 @@ impl Check for MessageConservationCheck {
             // A duplicate counts as a separate message.
             RecordKind::Sent { .. } | RecordKind::Duplicated { .. } => {
                 self.sent += 1;
-                self.in_flight.push(record.id);
+                self.in_flight.insert(record.id, ());
                 self.stopped |= self.limit.mark_if_full(self.in_flight.len() > MAX_TRACKED, record.at);
             }
             RecordKind::Arrived { from, message, .. } => {
@@ -110,7 +105,7 @@ impl Check for MessageConservationCheck {
             self.arrived,
             self.lost
         );
-        let evidence = self.in_flight.first().copied().into_iter().chain([record]).collect();
+        let evidence = self.in_flight.keys().next().copied().into_iter().chain([record]).collect();
         violations.push(Violation {
             check: Rc::from(NAME),
             kind: UNACCOUNTED_MESSAGE,
@@ -125,7 +120,7 @@ impl Check for MessageConservationCheck {
         self.limit.0
     }
     fn weigh(&self, usage: &mut MemoryUsage) {
-        usage.add_exclusive(500 + self.in_flight.len() * 8);
+        usage.add_exclusive(500 + self.in_flight.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
