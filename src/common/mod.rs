@@ -14,6 +14,7 @@ pub(crate) mod failure;
 pub mod health;
 pub(crate) mod incarnation;
 pub mod kv;
+pub(crate) mod multiset;
 pub(crate) mod panels;
 pub mod post;
 pub mod rendezvous;

@@ -193,7 +193,12 @@ impl Row {
     pub(crate) fn list<T>(label: Label, mut items: impl Iterator<Item = T>, chip: impl Fn(T) -> Chip) -> Row {
         const MAX_LISTED: usize = 24;
         let row = Row::new(label, items.by_ref().take(MAX_LISTED).map(chip));
-        Row { omitted: items.count(), ..row }
+        // Counting would visit a whole backlog in every frame.
+        let omitted = match items.size_hint() {
+            (min, Some(max)) if min == max => min,
+            _ => items.count(),
+        };
+        Row { omitted, ..row }
     }
 }
 

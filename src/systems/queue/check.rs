@@ -7,7 +7,8 @@ use crate::common::check_support::evict_older_half;
 use crate::model::{
     Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, ViolationKind, World,
 };
-use crate::sim::{ItemId, MemoryUsage, RecordId, SortedMap, Time, format_time};
+use crate::sim::{ItemId, MemoryUsage, Payload, RecordId, SortedMap, Time, format_time};
+use crate::systems::log::protocol::Message as LogMessage;
 
 use super::protocol::{Message as QueueMessage, label};
 
@@ -46,6 +47,19 @@ struct AtLeastOnce {
 }
 
 impl AtLeastOnce {
+    /// Returns the lowest tracked ID of which a network message carries a copy.
+    fn at_risk_in(&self, message: &Message) -> Option<ItemId> {
+        let is_at_risk = |item: &ItemId| message.carries(*item) && self.at_risk.contains_key(item);
+        match message {
+            Message::Queue(message) => message.item().filter(is_at_risk),
+            Message::Log(LogMessage::Produce { entry, .. }) => Some(entry.item).filter(is_at_risk),
+            Message::Log(LogMessage::Records { entries, .. }) => {
+                entries.iter().map(|entry| entry.item).filter(is_at_risk).min()
+            }
+            _ => None,
+        }
+    }
+
     fn note_possible_loss(&mut self, record: &Record, item: Option<ItemId>) {
         match &mut self.loss_event {
             None => self.loss_event = Some((record.clone(), item)),
@@ -82,8 +96,8 @@ impl Check for AtLeastOnce {
                     Rc::make_mut(&mut self.at_risk).remove(item);
                 }
             }
-            RecordKind::Lost { message, .. } if !self.at_risk.is_empty() => {
-                let item = self.at_risk.keys().copied().find(|item| crate::sim::Payload::carries(message, *item));
+            RecordKind::Lost { message, .. } => {
+                let item = self.at_risk_in(message);
                 if item.is_some() {
                     self.note_possible_loss(record, item);
                 }
@@ -94,8 +108,11 @@ impl Check for AtLeastOnce {
     }
     fn settle(&mut self, _: &[Record], world: &World, violations: &mut Vec<Violation>) {
         let Some((loss_event, affected)) = self.loss_event.take() else { return };
-        let candidates = self.at_risk.iter().filter(|(item, _)| affected.is_none_or(|affected| affected == **item));
-        let lost: Vec<ItemId> = candidates.map(|(item, _)| *item).filter(|item| !world.carries(*item)).collect();
+        let mut lost: Vec<ItemId> = match affected {
+            Some(item) => vec![item],
+            None => self.at_risk.keys().copied().collect(),
+        };
+        lost.retain(|item| self.at_risk.contains_key(item) && !world.carries(*item));
         for item in lost.iter().take(MAX_VIOLATIONS) {
             let Some((accepted, at)) = self.at_risk.get(item) else { continue };
             let cause = match &loss_event.what {
@@ -118,8 +135,8 @@ impl Check for AtLeastOnce {
                 evidence: vec![*accepted, loss_event.id],
             });
         }
-        if !lost.is_empty() {
-            Rc::make_mut(&mut self.at_risk).retain(|item, _| !lost.contains(item));
+        for item in &lost {
+            Rc::make_mut(&mut self.at_risk).remove(item);
         }
     }
     fn doubt(&self) -> Option<Inconclusive> {

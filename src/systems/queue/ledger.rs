@@ -3,7 +3,7 @@
 
 use crate::i18n::Phrase;
 use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Disk, Dist, ItemId, Machine, Micros, NodeId, SortedMap};
+use crate::sim::{Appearance, Component, Context, Disk, Dist, ItemId, Machine, Micros, NodeId, SortedMap, Unhashed};
 
 use super::protocol::{Message as QueueMessage, label, producer};
 
@@ -22,6 +22,10 @@ crate::config! {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Effects {
     pub(super) counts: SortedMap<ItemId, u32>,
+    /// The sum of `counts`.
+    pub(super) total: Unhashed<u64>,
+    /// The messages whose count is above 1.
+    pub(super) repeated: Unhashed<SortedMap<ItemId, ()>>,
 }
 
 impl Effects {
@@ -41,6 +45,8 @@ impl Effects {
             *to_evict = to_evict.saturating_sub(1);
             keep
         });
+        self.total.0 = self.counts.values().copied().map(u64::from).sum();
+        self.repeated.0.retain(|item, ()| self.counts.contains_key(item));
     }
 }
 
@@ -50,7 +56,12 @@ impl Disk for Effects {
         if self.counts.len() >= MAX_EFFECTS && !self.counts.contains_key(&item) {
             self.evict_older_half();
         }
-        *self.counts.or_default(item) += 1;
+        let count = self.counts.or_default(item);
+        *count += 1;
+        if *count > 1 {
+            self.repeated.0.insert(item, ());
+        }
+        self.total.0 += 1;
     }
     fn carries(&self, item: ItemId) -> bool {
         self.counts.contains_key(&item)
@@ -74,7 +85,7 @@ pub struct Ledger {
 
 impl Ledger {
     fn effects(&self) -> u64 {
-        self.durable.counts.values().copied().map(u64::from).sum()
+        self.durable.total.0
     }
 }
 
@@ -118,8 +129,7 @@ impl Component for Ledger {
     }
 
     fn look(&self, config: &LedgerConfig) -> Appearance {
-        let duplicates = self.durable.counts.iter().filter(|(_, count)| **count > 1).map(|(item, _)| label(*item));
-        let duplicates: Vec<String> = duplicates.take(8).collect();
+        let duplicates: Vec<String> = self.durable.repeated.0.keys().copied().take(8).map(label).collect();
         let mut lines =
             vec![("effects", self.effects().to_string()), ("duplicates ignored", self.duplicates.to_string())];
         if !duplicates.is_empty() {
@@ -163,5 +173,24 @@ impl ComponentKind for Ledger {
             startup: Micros::ms(500),
             ..Machine::default()
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn total_and_repeated_messages_exclude_evicted_ones() {
+        let mut effects = Effects::default();
+        let last = MAX_EFFECTS as u64;
+        for item in (1..=last).chain([1, last, last]) {
+            effects.apply(item);
+        }
+        assert_eq!(effects.total.0, last + 3);
+        assert!(effects.repeated.0.keys().eq(&[1, last]));
+        effects.apply(last + 1);
+        assert_eq!(effects.total.0, last / 2 + 3);
+        assert!(effects.repeated.0.keys().eq(&[last]));
     }
 }

@@ -14,9 +14,10 @@
 use std::collections::VecDeque;
 
 use crate::common::incarnation::format_serial;
+use crate::common::multiset::Multiset;
 use crate::common::rpc::IDS_PER_INCARNATION;
 use crate::model::{Family, MessageRole, WireMessage};
-use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time};
+use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time, Unhashed};
 
 /// The maximum number of messages in a queue. Further messages are refused.
 pub const MAX_MESSAGES: usize = 100_000;
@@ -69,7 +70,7 @@ fn serial(item: ItemId) -> String {
 
 impl Message {
     /// Returns the queued message that this protocol message refers to, if any.
-    fn item(&self) -> Option<ItemId> {
+    pub(super) fn item(&self) -> Option<ItemId> {
         match self {
             Message::Receive | Message::Empty => None,
             Message::Deliver { item, .. }
@@ -251,17 +252,42 @@ pub struct Broker {
     pub(super) in_flight: SortedMap<ItemId, NodeId>,
     dead_letters: usize,
     recent_ids: VecDeque<ItemId>,
+    /// The IDs in `visible`. A retry after the deduplication window adds an ID a second time.
+    visible_ids: Unhashed<Multiset<ItemId>>,
 }
 
 impl Broker {
     /// Recovers a broker from its disk. All messages become visible at `now`.
     pub fn boot(disk: &QueueDisk, now: Time) -> Broker {
-        Broker {
+        let mut broker = Broker {
             receive_counts: disk.messages.clone(),
-            visible: disk.messages.keys().map(|item| (*item, now)).collect(),
-            in_flight: SortedMap::new(),
             dead_letters: disk.dead_letters.len(),
             recent_ids: disk.recent_ids.clone(),
+            ..Broker::default()
+        };
+        for item in disk.messages.keys() {
+            broker.push_visible(*item, now);
+        }
+        broker
+    }
+
+    fn push_visible(&mut self, item: ItemId, now: Time) {
+        self.visible.push_back((item, now));
+        self.visible_ids.0.insert(item);
+    }
+
+    fn pop_visible(&mut self) -> Option<(ItemId, Time)> {
+        let (item, since) = self.visible.pop_front()?;
+        self.visible_ids.0.remove_one(item);
+        Some((item, since))
+    }
+
+    /// Searches from the back, because a late deletion is of a message that has just become visible again.
+    fn remove_visible(&mut self, item: ItemId) {
+        for _ in 0..self.visible_ids.0.remove_all(item) {
+            if let Some(index) = self.visible.iter().rposition(|(other, _)| *other == item) {
+                self.visible.remove(index);
+            }
         }
     }
 
@@ -281,8 +307,7 @@ impl Broker {
     ) -> Outcome {
         if self.recent_ids.contains(&item) {
             // A retry. Acknowledge it unless the write is still in flight, in which case the producer retries again.
-            let is_stored =
-                !self.receive_counts.contains_key(&item) || self.visible.iter().any(|(other, _)| *other == item);
+            let is_stored = !self.receive_counts.contains_key(&item) || self.visible_ids.0.contains(item);
             let can_ack = is_stored || self.in_flight.contains_key(&item);
             return if can_ack { Outcome::Accepted(item, from, request_id) } else { Outcome::Nothing };
         }
@@ -296,7 +321,7 @@ impl Broker {
         self.receive_counts.insert(item, 0);
         if config.answers == AckPolicy::BeforeDisk {
             port.persist(Write::Put(item), None);
-            self.visible.push_back((item, port.now()));
+            self.push_visible(item, port.now());
             return Outcome::Accepted(item, from, request_id);
         }
         port.persist(Write::Put(item), Some(Timer::Stored(item, from, request_id)));
@@ -305,7 +330,7 @@ impl Broker {
 
     /// Delivers the next visible message to a consumer, or replies that there is none.
     pub fn receive(&mut self, port: &mut QueuePort, config: &BrokerConfig, from: NodeId) -> Outcome {
-        while let Some((item, visible_since)) = self.visible.pop_front() {
+        while let Some((item, visible_since)) = self.pop_visible() {
             let Some(receives) = self.receive_counts.get_mut(&item) else { continue };
             if config.max_receives > 0 && *receives >= config.max_receives {
                 self.dead_letter(port, item);
@@ -343,7 +368,7 @@ impl Broker {
         }
         port.cancel(&Timer::Visible(item));
         if self.in_flight.remove(&item).is_none() {
-            self.visible.retain(|(other, _)| *other != item);
+            self.remove_visible(item);
         }
         port.persist(Write::Gone(item), None);
     }
@@ -352,12 +377,12 @@ impl Broker {
     pub fn on_timer(&mut self, port: &mut QueuePort, timer: Timer) -> Outcome {
         match timer {
             Timer::Stored(item, from, request_id) => {
-                self.visible.push_back((item, port.now()));
+                self.push_visible(item, port.now());
                 Outcome::Accepted(item, from, request_id)
             }
             Timer::Visible(item) => match self.in_flight.remove(&item) {
                 Some(_) => {
-                    self.visible.push_back((item, port.now()));
+                    self.push_visible(item, port.now());
                     Outcome::Visible
                 }
                 None => Outcome::Nothing,
@@ -441,6 +466,25 @@ mod tests {
         fixture.flush();
         assert_eq!((fixture.broker.counts(), fixture.disk.messages.len()), ((0, 0, 0), 0));
         assert!(fixture.port.timers.is_empty());
+    }
+
+    #[test]
+    fn late_deletion_removes_every_visible_entry_of_a_message() {
+        let mut fixture = fixture();
+        let config = BrokerConfig { capacity: MAX_MESSAGES, ..CONFIG };
+        let last = DEDUP_WINDOW as u64 + 2;
+        // The retries of 1 and 2 come after the deduplication window.
+        for item in (1..=last).chain([1, 2]) {
+            fixture.broker.put(&mut fixture.port, &config, item, PRODUCER, item);
+        }
+        fixture.flush();
+        assert_eq!(fixture.receive(&config, 7), delivered(7, 1, 1));
+        fixture.broker.on_timer(&mut fixture.port, Timer::Visible(1));
+        assert_eq!(fixture.broker.counts(), (DEDUP_WINDOW + 4, 0, 0));
+        fixture.broker.delete(&mut fixture.port, 1);
+        fixture.broker.delete(&mut fixture.port, 2);
+        assert!(fixture.broker.visible.iter().map(|(item, _)| *item).eq(3..=last));
+        assert!((1..=last).all(|item| fixture.broker.visible_ids.0.contains(item) == (item >= 3)));
     }
 
     #[test]

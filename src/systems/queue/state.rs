@@ -37,12 +37,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         }
     };
     let broker = queue.state.map(|state| &state.broker);
-    let visible: Vec<ItemId> = match broker {
-        Some(broker) => broker.visible.iter().map(|(item, _)| *item).collect(),
-        None => queue.disk.messages.keys().copied().collect(),
-    };
-    let label = scope.label(queue.id).note(tr!("{} visible", visible.len()), Hue::Plain);
-    let mut rows = vec![Row::list(label, visible.into_iter(), |item| chip(item, Fill::Light))];
+    let visible_count = broker.map_or(queue.disk.messages.len(), |broker| broker.visible.len());
+    let label = scope.label(queue.id).note(tr!("{} visible", visible_count), Hue::Plain);
+    let mut rows = vec![match broker {
+        Some(broker) => Row::list(label, broker.visible.iter(), |(item, _)| chip(*item, Fill::Light)),
+        None => Row::list(label, queue.disk.messages.keys(), |item| chip(*item, Fill::Light)),
+    }];
     for consumer in scope.all::<Consumer>().into_iter().filter(|consumer| queue.node.link(consumer.id).is_some()) {
         let in_flight =
             broker.into_iter().flat_map(|broker| broker.in_flight.iter()).filter(|(_, holder)| **holder == consumer.id);
@@ -64,8 +64,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let failure_chip = |item: &ItemId| Chip::dashed(name(*item), Hue::Bad);
     rows.push(Row::list(Label::new("dead letters"), queue.disk.dead_letters.keys().rev(), failure_chip));
     for ledger in scope.all::<Ledger>() {
-        let duplicates = ledger.disk.counts.iter().rev().filter(|(_, count)| **count > 1).map(|(item, _)| item);
-        let row = Row::list(Label::new("applied twice"), duplicates, failure_chip);
+        let row = Row::list(Label::new("applied twice"), ledger.disk.repeated.0.keys().rev(), failure_chip);
         rows.extend((!row.cells.is_empty()).then_some(row));
     }
     let note = match queue.config.deletes {

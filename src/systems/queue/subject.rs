@@ -48,8 +48,8 @@ fn cards(scope: &Scope) -> Vec<Card> {
             _ => Chip::solid(format!("{} ×{count}", name(*item)), Hue::Bad),
         };
         let chips: Vec<Chip> = counts.iter().skip(counts.len().saturating_sub(MAX_CHIPS)).map(chip).collect();
-        let mut card = Card::new(ledger.id).headline(tr_count!(counts.values().sum::<u32>(), "{} entry", "{} entries"));
-        if let Some((item, _)) = counts.iter().find(|(_, count)| **count > 1) {
+        let mut card = Card::new(ledger.id).headline(tr_count!(ledger.disk.total.0, "{} entry", "{} entries"));
+        if let Some(item) = ledger.disk.repeated.0.keys().next() {
             card = card.note(tr!("{} repeated", name(*item)), Hue::Bad);
         } else if let Some(ignored @ 1..) = ledger.state.map(|state| state.duplicates) {
             card = card.note(tr!("{ignored} ignored"), Hue::Good);
