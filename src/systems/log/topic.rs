@@ -69,7 +69,8 @@ impl Disk for TopicDisk {
         }
     }
     fn carries(&self, item: ItemId) -> bool {
-        self.records.carries(item)
+        // A broker numbers its records in the order in which it appends them.
+        self.records.partitions.values().any(|partition| partition.contains_sorted(item))
     }
 }
 

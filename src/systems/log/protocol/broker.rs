@@ -35,6 +35,20 @@ impl Partition {
         (self.start..).zip(self.records.iter(0).map(|record| record.item))
     }
 
+    /// Returns whether a record remains, by binary search. The records' IDs must ascend.
+    pub(in crate::systems::log) fn contains_sorted(&self, item: ItemId) -> bool {
+        let (mut low, mut high) = (0, self.records.len());
+        while low < high {
+            let middle = low.midpoint(high);
+            if self.records.get(middle).is_some_and(|record| record.item < item) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        self.records.get(low).is_some_and(|record| record.item == item)
+    }
+
     pub(crate) fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         self.records.add_memory_usage(usage);
     }
@@ -229,6 +243,16 @@ mod tests {
                 broker.appended(port, partition, offset, entry, from);
             }
         }
+    }
+
+    #[test]
+    fn binary_search_finds_exactly_the_remaining_records() {
+        let mut partition = Partition::default();
+        assert!(!partition.contains_sorted(entry(0).item));
+        (0..50).for_each(|offset| partition.append(entry(2 * offset)));
+        partition.trim(20);
+        let found = (0..110).filter(|seq| partition.contains_sorted(entry(*seq).item));
+        assert!(found.eq((40..100).step_by(2)));
     }
 
     #[test]
