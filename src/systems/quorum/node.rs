@@ -189,13 +189,14 @@ impl Component for QuorumNode {
     fn look(&self, config: &QuorumConfig) -> Appearance {
         let suspected: Vec<String> = self.node.suspected().map(NodeId::to_string).collect();
         let store = self.node.store();
+        let (keys, hints) = store.counts();
         let mut lines = vec![
             ("N, R, W", tr!("{}, {}, {}", config.n, config.r, config.w)),
             ("suspects", if suspected.is_empty() { "none".to_owned() } else { suspected.join(" ") }),
             ("requests in flight", self.node.operations_in_flight().to_string()),
             ("replies", self.replies_sent.to_string()),
-            ("keys", store.iter().count().to_string()),
-            ("hints", store.hints().count().to_string()),
+            ("keys", keys.to_string()),
+            ("hints", hints.to_string()),
         ];
         lines.extend(store.hints().take(4).map(|(to, key, _)| ("hint", tr!("key {key} for {to}"))));
         lines

@@ -387,9 +387,12 @@ impl Node {
         for node in self.suspected.keys() {
             port.send(*node, Message::Ping);
         }
-        let hints = self.durable.hints().filter(|(to, _, _)| !self.suspected.contains_key(to));
-        for (to, key, versions) in hints.take(MAX_HANDOFFS) {
-            port.send(to, Message::Handoff { key, versions: versions.clone() });
+        let mut budget = MAX_HANDOFFS;
+        for to in self.durable.hinted_nodes().filter(|to| !self.suspected.contains_key(to)) {
+            for (key, versions) in self.durable.hints_for(to).take(budget) {
+                budget -= 1;
+                port.send(to, Message::Handoff { key, versions: versions.clone() });
+            }
         }
         // Always consume one random number, so that the configuration does not shift the stream.
         let random = port.rng().bits();
@@ -410,7 +413,7 @@ impl Node {
         let first = self.cursor;
         let mut entries = Vec::new();
         let mut last = u32::MAX;
-        for (key, versions) in self.durable.iter().filter(|(key, _)| *key >= first) {
+        for (key, versions) in self.durable.iter_from(first) {
             if entries.len() >= MAX_SUMMARY_KEYS {
                 last = key - 1;
                 break;
@@ -440,7 +443,7 @@ impl Node {
                 port.send(from, Message::Exchange { key: *key, versions, back: true });
             }
         }
-        for (key, versions) in self.durable.iter().filter(|(key, _)| (first..=last).contains(key)) {
+        for (key, versions) in self.durable.iter_from(first).take_while(|(key, _)| *key <= last) {
             let is_listed = remote.binary_search_by_key(&key, |(other, _)| *other).is_ok();
             if !is_listed && budget > 0 && self.preference_list(key, config).contains(&from) {
                 budget -= 1;

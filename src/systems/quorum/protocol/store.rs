@@ -130,10 +130,33 @@ impl Store {
     /// Returns the versions of `key`, merged with any hints for it.
     pub fn get_with_hints(&self, key: u32) -> Rc<[Version]> {
         let mut merged = self.get(key).to_vec();
-        for ((_, _), versions) in self.hints.iter().filter(|((_, hint_key), _)| *hint_key == key) {
-            merged = merge(&merged, versions);
+        for to in self.hinted_nodes() {
+            if let Some(versions) = self.hints.get(&(to, key)) {
+                merged = merge(&merged, versions);
+            }
         }
         merged.into()
+    }
+    /// Returns the nodes for which there are hints, in ascending order.
+    pub(super) fn hinted_nodes(&self) -> impl Iterator<Item = NodeId> {
+        let first_after = |previous: Option<NodeId>| {
+            let ((to, _), _) = self.hints.iter_after(move |(to, _)| Some(*to) <= previous).next()?;
+            Some(*to)
+        };
+        std::iter::successors(first_after(None), move |previous| first_after(Some(*previous)))
+    }
+    /// Returns the keys and versions of a node's hints, in ascending order.
+    pub(super) fn hints_for(&self, node: NodeId) -> impl Iterator<Item = (u32, &Rc<[Version]>)> {
+        let hints = self.hints.iter_after(move |(to, _)| *to < node).take_while(move |((to, _), _)| *to == node);
+        hints.map(|((_, key), versions)| (*key, versions))
+    }
+    /// Like [`Store::iter`], starting at the key `first`.
+    pub(super) fn iter_from(&self, first: u32) -> impl Iterator<Item = (u32, &[Version])> {
+        self.values.iter_after(move |key| *key < first).map(|(key, versions)| (*key, &versions[..]))
+    }
+    /// Returns the numbers of keys and of hints.
+    pub(in crate::systems::quorum) fn counts(&self) -> (usize, usize) {
+        (self.values.len(), self.hints.len())
     }
     /// Returns every key with its versions, in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = (u32, &[Version])> {
