@@ -4,7 +4,7 @@
 use crate::common::incarnation::format_serial;
 use crate::i18n::Phrase;
 use crate::model::{ComponentKind, Event, Family, FormattedRole, Glyph, Message, Metric, TimerKind};
-use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Work};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Unhashed, Work};
 
 use super::exchange::Exchange;
 use super::protocol::{ALL_CALLS, CallEvent, Cause, Q931Message};
@@ -81,6 +81,8 @@ pub struct Callers {
     failed: u64,
     /// The exchanges that have not acknowledged the last restart, and may still hold calls from before it.
     unaware_exchanges: SkipIfDefault<Vec<NodeId>>,
+    /// The number of mass calls in `incoming`.
+    busy_operators: Unhashed<u32>,
 }
 
 /// Formats a call's ID: `2/3.7` is call 7 of node 3 after 2 restarts. Leading zeros are left out.
@@ -185,17 +187,24 @@ impl Callers {
     }
 
     fn on_setup(&mut self, cx: &mut Context<Self>, from: NodeId, call: u64, mass_call: bool) {
-        let busy_operators = self.incoming.values().filter(|(_, mass_call)| *mass_call).count();
-        if mass_call && busy_operators >= cx.config().operators as usize {
+        if mass_call && self.busy_operators.0 >= cx.config().operators {
             return cx.send(from, Q931Message::Disconnect { call, cause: Cause::Busy }.into());
         }
+        self.remove_incoming(call);
         self.incoming.insert(call, (from, mass_call));
+        self.busy_operators.0 += u32::from(mass_call);
         cx.send(from, Q931Message::Alerting { call }.into());
         cx.set(Timer::Answer(call), cx.config().ring);
     }
 
+    fn remove_incoming(&mut self, call: u64) {
+        if let Some((_, mass_call)) = self.incoming.remove(&call) {
+            self.busy_operators.0 -= u32::from(mass_call);
+        }
+    }
+
     fn end_incoming(&mut self, cx: &mut Context<Self>, call: u64) {
-        self.incoming.remove(&call);
+        self.remove_incoming(call);
         cx.cancel(&Timer::Answer(call));
         cx.cancel(&Timer::CalleeTimeout(call));
     }

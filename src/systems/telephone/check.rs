@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use crate::common::multiset::Multiset;
 use crate::model::{
     Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, ViolationKind, World,
 };
@@ -37,6 +38,8 @@ struct Seizure {
 #[derive(Clone, Debug)]
 struct CircuitCheck {
     seizures: SortedMap<CircuitEnd, Seizure>,
+    /// The call of each seizure.
+    active_calls: Multiset<u64>,
     ended_calls: SortedMap<u64, (Time, RecordId)>,
     last_fault: Time,
     next_check: Time,
@@ -71,15 +74,21 @@ impl CircuitCheck {
 
     fn record_seizure(&mut self, at: Time, end: CircuitEnd, seizure: Seizure) {
         if !self.limit.mark_if_full(self.seizures.len() >= MAX_TRACKED && !self.seizures.contains_key(&end), at) {
+            self.release(end);
             self.seizures.insert(end, seizure);
+            self.active_calls.insert(seizure.call);
+        }
+    }
+
+    fn release(&mut self, end: CircuitEnd) {
+        if let Some(seizure) = self.seizures.remove(&end) {
+            self.active_calls.remove_one(seizure.call);
         }
     }
 
     /// Records the end of a call if a circuit is still held for it.
     fn on_call_ended(&mut self, call: u64, at: Time, record: RecordId) {
-        if self.seizures.values().any(|seizure| seizure.call == call)
-            && !self.limit.mark_if_full(self.ended_calls.len() >= MAX_TRACKED, at)
-        {
+        if self.active_calls.contains(call) && !self.limit.mark_if_full(self.ended_calls.len() >= MAX_TRACKED, at) {
             self.ended_calls.insert(call, (at, record));
         }
     }
@@ -108,15 +117,16 @@ impl Check for CircuitCheck {
                 CallEvent::Through { peer, cic, call } => {
                     violations.extend(self.on_connected(record, peer, cic, call, world))
                 }
-                CallEvent::Freed { peer, cic, .. } => {
-                    self.seizures.remove(&(record.node, peer, cic));
-                }
+                CallEvent::Freed { peer, cic, .. } => self.release((record.node, peer, cic)),
                 CallEvent::Over { call } => self.on_call_ended(call, record.at, record.id),
                 _ => {}
             },
             RecordKind::Crashed { .. } => {
                 self.last_fault = record.at;
-                self.seizures.retain(|(node, ..), _| *node != record.node);
+                let ends = self.seizures.keys().copied().filter(|(node, ..)| *node == record.node);
+                for end in ends.collect::<Vec<CircuitEnd>>() {
+                    self.release(end);
+                }
             }
             RecordKind::Lost { .. } => self.last_fault = record.at,
             _ => {}
@@ -162,15 +172,16 @@ impl Check for CircuitCheck {
             });
         }
         // Report each leaked circuit once.
-        self.seizures.retain(|end, _| !reported.contains(end));
-        let active_calls: Vec<u64> = self.seizures.values().map(|seizure| seizure.call).collect();
-        self.ended_calls.retain(|call, _| active_calls.contains(call));
+        for end in reported {
+            self.release(end);
+        }
+        self.ended_calls.retain(|call, _| self.active_calls.contains(*call));
     }
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
     fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(500 + self.seizures.bytes() + self.ended_calls.bytes());
+        scale.add_exclusive(500 + self.seizures.bytes() + self.active_calls.bytes() + self.ended_calls.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -183,6 +194,7 @@ pub(super) const CHECK: CheckKind =
 fn make() -> Box<dyn Check> {
     Box::new(CircuitCheck {
         seizures: SortedMap::new(),
+        active_calls: Multiset::default(),
         ended_calls: SortedMap::new(),
         last_fault: Time::ZERO,
         next_check: Time::ZERO + CHECK_INTERVAL,
