@@ -165,6 +165,12 @@ fn append_order(history: &Transactions, key: u32) -> impl Iterator<Item = (u32, 
     consecutive.into_iter().chain(unseen.filter_map(move |(_, writer)| Some((last?, *writer))))
 }
 
+fn list_positions(history: &Transactions, key: u32) -> Vec<u32> {
+    let list = history.longest_list(key);
+    let position_of = |value: &i64| list.iter().position(|other| other == value).map_or(u32::MAX, |index| index as u32);
+    history.writes_to(key).iter().map(|(value, _)| position_of(value)).collect()
+}
+
 /// What is known about the order of each key's versions.
 struct Versions {
     has_lists: bool,
@@ -172,6 +178,8 @@ struct Versions {
     writers: Vec<Vec<(u32, Option<i64>)>>,
     /// For each transaction, the first one that began after it was acknowledged or read from.
     visible_from: Vec<u32>,
+    /// For each write to each key, its position in the key's longest list, or `u32::MAX` if no read returned it.
+    list_positions: Vec<Vec<u32>>,
 }
 
 impl Versions {
@@ -189,7 +197,8 @@ impl Versions {
                 *from = transaction.successor.unwrap_or(u32::MAX).min(*from);
             }
         }
-        Versions { has_lists, writers, visible_from }
+        let list_positions = (0..history.key_count()).map(|key| list_positions(history, key)).collect();
+        Versions { has_lists, writers, visible_from, list_positions }
     }
 
     /// Returns the writers of versions after the one that `read` saw. Real time counts only if its writer is given. A
@@ -197,9 +206,10 @@ impl Versions {
     fn later_writers(&self, history: &Transactions, read: &MicroOp, source: Option<u32>) -> Vec<u32> {
         if self.has_lists {
             let list = history.longest_list(read.key);
-            let seen = &list[..list.iter().position(|value| Some(*value) == read.value).map_or(0, |last| last + 1)];
-            let unseen = history.writes_to(read.key).iter().filter(|(value, _)| !seen.contains(value));
-            return unseen.map(|(_, writer)| *writer).collect();
+            let seen = list.iter().position(|value| Some(*value) == read.value).map_or(0, |last| last as u32 + 1);
+            let positions = self.list_positions.get(read.key as usize).into_iter().flatten();
+            let unseen = history.writes_to(read.key).iter().zip(positions).filter(|(_, position)| **position >= seen);
+            return unseen.map(|((_, writer), _)| *writer).collect();
         }
         let (value, visible_from) = (read.value, source.map_or(u32::MAX, |source| self.visible_from[source as usize]));
         let writers = self.writers.get(read.key as usize).into_iter().flatten();

@@ -87,6 +87,8 @@ pub(super) struct Transactions {
     pub all: BlockList<Transaction>,
     /// For each key, the values that were written to it, and their transactions.
     writes: BlockList<Rc<Vec<(i64, u32)>>>,
+    /// Whether some key's values do not ascend, as after a restart of the clients, which rules out a binary search.
+    has_unsorted_writes: bool,
     /// By key.
     longest: BlockList<lists::Longest>,
     overwrites: overwrites::Overwrites,
@@ -103,8 +105,12 @@ impl Transactions {
 
     /// Returns the transaction that wrote the value of a read.
     pub fn writer_of(&self, read: &MicroOp) -> Option<u32> {
-        let writes = self.writes.get(read.key as usize)?;
-        writes.iter().find(|(value, _)| Some(*value) == read.value).map(|(_, writer)| *writer)
+        let (writes, value) = (self.writes_to(read.key), read.value?);
+        let index = match self.has_unsorted_writes {
+            true => writes.iter().position(|(other, _)| *other == value)?,
+            false => writes.binary_search_by_key(&value, |(other, _)| *other).ok()?,
+        };
+        Some(writes[index].1)
     }
 
     fn writers_of(&self, key: u32) -> impl Iterator<Item = u32> {
@@ -213,7 +219,9 @@ impl Rule for Transactions {
         self.pending.insert(operation.id(), index);
         for op in ops.iter() {
             if let Some(value) = op.value {
-                Rc::make_mut(self.writes.get_or_grow(op.key as usize)).push((value, index));
+                let writes = Rc::make_mut(self.writes.get_or_grow(op.key as usize));
+                self.has_unsorted_writes |= writes.last().is_some_and(|(last, _)| *last >= value);
+                writes.push((value, index));
             }
         }
     }

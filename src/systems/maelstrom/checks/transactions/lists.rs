@@ -32,7 +32,9 @@ impl Transactions {
             violation(kind, text, &[reader.call, self.get(other).call])
         };
         let writer_of = |value: i64| self.writer_of(&MicroOp { is_write: false, key, value: Some(value) });
-        for (offset, &value) in list.iter().enumerate() {
+        // The elements of the longest list have passed these two checks already.
+        let checked = list.iter().zip(self.longest_list(key)).take_while(|(value, known)| value == known).count();
+        for (offset, &value) in list.iter().enumerate().skip(checked) {
             if writer_of(value).is_none() {
                 return report(PHANTOM_VALUE, tr!("No client appended {value} to this key."), index);
             } else if list[..offset].contains(&value) {
