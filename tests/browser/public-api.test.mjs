@@ -7,7 +7,9 @@ import { fileURLToPath } from "node:url";
 import { differences, format, parse, publicItems } from "../../tools/public-items.mjs";
 import { breaks, exhaustiveItems } from "../../tools/public-shapes.mjs";
 
-function crateOf(input) {
+function crateOf(source) {
+  // Without `std`, rustdoc takes half as long.
+  const input = `#![no_std] ${source}`;
   const rustdoc = fileURLToPath(new URL("../../tools/rustdoc-json.sh", import.meta.url));
   const flags = ["-Zunstable-options", "--output-format=json", "--document-hidden-items", "--edition=2024", "-o", "-", "-"];
   return JSON.parse(execFileSync(rustdoc, flags, { input, maxBuffer: 1 << 26 }));
