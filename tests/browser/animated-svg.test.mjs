@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { clock, componentIs } from "./gestures.mjs";
 import { launch, serve, setUp, started, visit } from "./harness.mjs";
 import { download, share } from "./sharing.mjs";
+import { hurried } from "./playback.mjs";
 
 const stage = await setUp();
 const MOMENT = "#1~raft.kill~server-1~6s.at~7s.speed~1.end";
@@ -99,7 +100,7 @@ test("the Markdown shows the shared file and links to the same run", async (t) =
   const page = await stage.goto(t, link);
   await started(page);
   assert((await clock(page)) >= 4);
-  await componentIs(page, "server-1", "crashed");
+  await hurried(page, () => componentIs(page, "server-1", "crashed"));
 });
 
 test("an embed from Share loops around the action, and takes over from its own poster", async (t) => {

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { DIST, load, screenshot, setUp, started } from "./harness.mjs";
 import { sampled } from "./sample.mjs";
 import { clockPasses } from "./gestures.mjs";
+import { playUntil } from "./playback.mjs";
 
 const stage = await setUp();
 const { source } = load("axe-core");
@@ -67,7 +68,7 @@ test("what was done in a lesson is told in the gallery, and the next one is offe
   await page.getByRole("link", { name: "What is a distributed system?" }).click();
   await started(page);
   await page.locator("button.act").click();
-  await page.locator(".answer.right").waitFor({ timeout: 60_000 });
+  await playUntil(page.locator(".answer.right"));
   await page.getByRole("link", { name: "All scenarios" }).click();
   const card = page.locator('.card[data-name="one-computer"]');
   await card.getByText(/^\d+ of \d+ done$/).waitFor();

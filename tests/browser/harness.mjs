@@ -16,6 +16,9 @@ import { createRequire } from "node:module";
 import { after } from "node:test";
 import { fileURLToPath } from "node:url";
 import { serve } from "../../tools/server.mjs";
+import { settled } from "./gestures.mjs";
+import { limitFrameRate } from "./playback.mjs";
+import { IS_LONG } from "./sample.mjs";
 
 export { serve };
 
@@ -66,9 +69,11 @@ export function preferAllControls() {
 
 /**
  * Opens `url` in a context of its own; `errors` grows with whatever goes wrong in the page or its frames. The visitor has
- * chosen all controls before, unless `firstVisit` is set.
+ * chosen all controls before, unless `firstVisit` is set. `fewFrames` limits the frame rate of playback, and `noPoster`
+ * leaves the animation out of the loading screen.
  */
-export async function visit(browser, url, { width = 1280, height = 800, theme = "light", reducedMotion = false, firstVisit = false, ...context } = {}) {
+export async function visit(browser, url, { width = 1280, height = 800, theme = "light", reducedMotion = false, firstVisit = false, ...more } = {}) {
+  const { fewFrames = false, noPoster = false, ...context } = more;
   const options = {
     viewport: { width, height },
     colorScheme: theme,
@@ -79,6 +84,9 @@ export async function visit(browser, url, { width = 1280, height = 800, theme = 
   };
   const page = await (await browser.newContext(options)).newPage();
   if (!firstVisit) await page.context().addInitScript(preferAllControls);
+  if (fewFrames) await page.context().addInitScript(limitFrameRate);
+  // static/site/poster.js shows no poster in a window of this name.
+  if (noPoster) await page.context().addInitScript(() => window === top && (window.name = "faultline-figure"));
   page.setDefaultTimeout(20_000); // on a busy machine, and shorter than a person's patience with a failing suite
   const errors = [];
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
@@ -105,7 +113,7 @@ export async function setUp({ root = DIST, ...hosting } = {}) {
 
   /** Any page, with the error watch: for the test `t`, which ends its life. */
   const goto = async (t, url, options) => {
-    const { page, errors } = await visit(browser, url, options);
+    const { page, errors } = await visit(browser, url, { fewFrames: !IS_LONG, ...options });
     t.after(async () => {
       const found = [...errors]; // not what closing breaks off
       await page.context().close();
@@ -121,19 +129,22 @@ export async function setUp({ root = DIST, ...hosting } = {}) {
     goto,
     /** The built page at `#fragment` or `?query#fragment`, when the app has mounted. */
     open: async (t, fragment = "", options) => {
-      const page = await goto(t, `${host.url}/${fragment}`, options);
+      // The poster takes a fifth of a page load. A visitor who has the app in the cache sees none either.
+      const page = await goto(t, `${host.url}/${fragment}`, { noPoster: !IS_LONG && !options?.firstVisit, ...options });
       await started(page);
       return page;
     },
   };
 }
 
-/** A picture for people to look at, in tests/browser/out/ (which git ignores). */
+/**
+ * A picture for people to look at, in tests/browser/out/ (which git ignores). No test reads it, so only `make test-long`
+ * takes it. The page has been drawn afterward in either case.
+ */
 export async function screenshot(page, name) {
+  if (!IS_LONG) return settled(page);
   mkdirSync(here("out"), { recursive: true });
-  const path = here(`out/${name}.png`);
-  await page.screenshot({ path });
-  return path;
+  await page.screenshot({ path: here(`out/${name}.png`) });
 }
 
 /** What axe-core finds seriously wrong with a page, as lines. */

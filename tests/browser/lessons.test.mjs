@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { screenshot, setUp } from "./harness.mjs";
 import { clock, notice, standAt } from "./gestures.mjs";
 import { openWithTasks } from "./task-lesson.mjs";
+import { playUntil } from "./playback.mjs";
 
 const stage = await setUp();
 
@@ -12,7 +13,7 @@ test("a task is shown, and ticks", async (t) => {
   const page = await openWithTasks(stage, t, "#1~chat.step~2.at~3s.end");
   const task = page.locator(".tasks li").first();
   await task.getByRole("button", { name: "Show me" }).click();
-  await page.locator(".tasks li.done").first().waitFor();
+  await playUntil(page.locator(".tasks li.done").first());
   assert.equal(await task.getByRole("button").count(), 0, "what is done need not be shown");
 });
 
@@ -23,7 +24,7 @@ test("a lesson goes on by itself", async (t) => {
   assert.equal(await page.locator("#hands-free").getAttribute("aria-pressed"), "true");
   await page.locator("#speed").selectOption("5×");
   // It waits for reading, and for the run; then the next step is there without a hand.
-  await page.locator(".step-picker", { hasText: "2 of 7" }).waitFor({ timeout: 60_000 });
+  await playUntil(page.locator(".step-picker", { hasText: "2 of 7" }));
 });
 
 test("a lecture has big type and goes by a presenter's remote", async (t) => {

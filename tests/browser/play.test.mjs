@@ -8,6 +8,7 @@ import {
   picture, place, play, press, settled, spot, standAt, verdict,
 } from "./gestures.mjs";
 import { openWithTasks } from "./task-lesson.mjs";
+import { hurried } from "./playback.mjs";
 
 const stage = await setUp();
 
@@ -52,7 +53,7 @@ test("a gateway dies by pointer and menu, traffic goes on, and it comes back", a
   assert.equal(await page.getByText(/Choose Kill, then click sender-1/).count(), 0, "who has acted needs no hint");
 
   await play(page);
-  await logged(page, /is not responding|failed its health checks|is down/);
+  await hurried(page, () => logged(page, /is not responding|failed its health checks|is down/));
   // A fixed time, because the last 60 lines do not always include an accepted message.
   await standAt(page, 9);
   await page.locator(".stage canvas").press("Escape");

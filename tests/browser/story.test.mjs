@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setUp, wrong } from "./harness.mjs";
 import { click, clock, place } from "./gestures.mjs";
+import { playUntil } from "./playback.mjs";
 
 const stage = await setUp();
 
@@ -19,7 +20,7 @@ test("a result is held at its evidence, and can be watched again", async (t) => 
   await button(page, "↺ Watch it again").click();
   await page.getByText(/slowed \d+×/).waitFor();
   assert((await clock(page)) < held);
-  await page.getByText(/(held at|rewound to) the evidence/).waitFor({ timeout: 60_000 });
+  await playUntil(page.getByText(/(held at|rewound to) the evidence/));
   assert.equal(await clock(page), held);
   assert.deepEqual(await wrong(page), []);
 });
@@ -36,11 +37,11 @@ test("a client's request is followed, and its link follows it too", async (t) =>
   await click(page, "clients");
   await button(page, "Follow").first().click();
   await button(page, "Stop following").waitFor();
-  await page.locator("#play[aria-label=Play]").waitFor({ timeout: 60_000 });
+  await playUntil(page.locator("#play[aria-label=Play]"));
   const end = await clock(page);
   await page.locator("#share").click();
   const reader = await stage.open(t, new URL(await page.locator("#link-moment").inputValue()).hash, { firstVisit: true });
   await reader.getByText(/slowed \d+×/).waitFor();
-  await reader.locator("#play[aria-label=Play]").waitFor({ timeout: 60_000 });
+  await playUntil(reader.locator("#play[aria-label=Play]"));
   assert.equal(await clock(reader), end);
 });
