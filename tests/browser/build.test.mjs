@@ -1,13 +1,12 @@
 // A person builds scenarios in the page, from nothing; they break as meant, travel, and run the same without the page.
 
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { setUp, started } from "./harness.mjs";
 import { clock, click, clockPasses, component, later, notice, standAt } from "./gestures.mjs";
+import { BINARY } from "./binary.mjs";
+import { hurried } from "./playback.mjs";
 
 const stage = await setUp();
 
@@ -59,11 +58,8 @@ async function shared(page) {
 
 /** What the command line prints as JSON, as `cargo test` has built it. A broken promise is no mistake of its own. */
 function faultline(...given) {
-  const root = fileURLToPath(new URL("../..", import.meta.url));
-  const binary = join(process.env.CARGO_TARGET_DIR ?? join(root, "target"), "debug", "faultline");
-  if (!existsSync(binary)) execFileSync("cargo", ["build", "--quiet"], { cwd: root, stdio: "inherit" });
-  const { stdout, stderr, status } = spawnSync(binary, given, { encoding: "utf8", maxBuffer: 1 << 26 });
-  assert(status === 0 || status === 1, stderr);
+  const { stdout, stderr, status, error } = spawnSync(BINARY, given, { encoding: "utf8", maxBuffer: 1 << 26 });
+  assert(status === 0 || status === 1, error ?? stderr);
   return JSON.parse(stdout);
 }
 
@@ -168,7 +164,7 @@ test("a lesson of one's own is taught as it was written, and mistakes lose nothi
   await page.locator("#close-editor").click();
   await page.getByRole("button", { name: "Start the lesson" }).click();
   await page.getByRole("button", { name: /^Kill/ }).first().click();
-  await page.getByRole("button", { name: /^Next: Two at once/ }).click({ timeout: 60_000 });
+  await hurried(page, () => page.getByRole("button", { name: /^Next: Two at once/ }).click({ timeout: 60_000 }));
   await page.getByRole("heading", { name: "Two at once" }).waitFor();
 });
 

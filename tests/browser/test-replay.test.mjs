@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { launch, wrong } from "./harness.mjs";
+import { BINARY } from "./binary.mjs";
 
-const BINARY = process.env.FAULTLINE ?? `${process.env.CARGO_TARGET_DIR ?? "target"}/debug/faultline`;
 const PROGRAM = "--bin node tests/code/programs/process.cjs";
 const browser = await launch();
 after(() => browser.close());

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { setUp } from "./harness.mjs";
+import { BINARY } from "./binary.mjs";
 
 const stage = await setUp();
 
@@ -49,7 +50,7 @@ test("the picker opens the best match", async (t) => {
 test("the gallery ranks scenarios as the command line does", async (t) => {
   const page = await stage.goto(t, `${stage.host.url}/gallery.html`);
   for (const query of ["split brain", "eventual consistency", "Circuit Breakers", "what is a quorum", "synchronisation", "gos", "kafka zebra"]) {
-    const listed = execFileSync(process.env.FAULTLINE ?? "target/debug/faultline", ["list", "--json", query], { maxBuffer: 1e7 });
+    const listed = execFileSync(BINARY, ["list", "--json", query], { maxBuffer: 1e7 });
     const expected = JSON.parse(listed).map(({ name }) => name).join();
     assert.notEqual(expected, "", query);
     await page.getByRole("searchbox").fill(query);
