@@ -17,7 +17,7 @@ for (const [name, link, reach] of sampled(STATES, 6)) {
   });
 }
 
-for (const theme of ["dark", "light"]) {
+for (const theme of sampled(["light", "dark"], 2)) {
   test(`the share dialog, ${theme}`, async (t) => {
     const page = await stage.open(t, "#1~chat.at~3s.end", { theme });
     await page.locator("#share").click();

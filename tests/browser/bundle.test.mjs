@@ -9,6 +9,7 @@ import { test } from "node:test";
 import { share } from "./sharing.mjs";
 import { clockPasses } from "./gestures.mjs";
 import { DIST, serve, setUp, started, STRICT_CSP, visit } from "./harness.mjs";
+import { LONG_ONLY } from "./sample.mjs";
 
 const stage = await setUp({ csp: STRICT_CSP });
 const MOMENT = "#1~chat.at~2s.speed~1.end";
@@ -56,7 +57,7 @@ test("the video library loads only for a video, and works under the strict CSP",
   assert(stage.host.requests.includes("/video.js"));
 });
 
-test("a video can be exported offline", async (t) => {
+test("a video can be exported offline", LONG_ONLY, async (t) => {
   const host = await serve({ root: DIST });
   t.after(host.close);
   const { page } = await visit(stage.browser, `${host.url}/${MOMENT}`, { ...SMALL_WINDOW, serviceWorkers: "allow" });

@@ -8,10 +8,11 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { DIST, serve, setUp, started, STRICT_CSP, visit } from "./harness.mjs";
+import { BINARY } from "./binary.mjs";
+import { LONG_ONLY } from "./sample.mjs";
 
 const stage = await setUp({ csp: STRICT_CSP });
 const fixture = (name) => readFileSync(new URL(`../code/runtime/${name}`, import.meta.url), "utf8");
-const BINARY = process.env.FAULTLINE ?? `${process.env.CARGO_TARGET_DIR ?? "target"}/debug/faultline`;
 
 /** Sends everything that could differ between the two engines, so that it enters the digest. */
 const CHATTER = `import node from "faultline/node";
@@ -112,7 +113,7 @@ test("an exercise that is chosen in the picker waits for the engine", async (t) 
   await runsCleanly(page, "write-broadcast");
 });
 
-test("a stored draft with code runs once the engine has arrived", async (t) => {
+test("a stored draft with code runs once the engine has arrived", LONG_ONLY, async (t) => {
   const page = await stage.open(t, "#1.chat");
   await page.evaluate((json) => localStorage.setItem("faultline.draft", json), scenario(CHATTER));
   await page.locator("#new").click();
@@ -120,7 +121,7 @@ test("a stored draft with code runs once the engine has arrived", async (t) => {
   await runsCleanly(page);
 });
 
-test("a link with code opens from a folder", async (t) => {
+test("a link with code opens from a folder", LONG_ONLY, async (t) => {
   await runsCleanly(await stage.goto(t, `${pathToFileURL(DIST)}/index.html#${linkTo(CHATTER)}`));
 });
 
@@ -178,7 +179,7 @@ test("runaway programs stop, and leave more heaps than there can be instances in
   assert.deepEqual(counters, [...counters.keys()]);
 });
 
-test("the service worker caches the engine once it has been used", async (t) => {
+test("the service worker caches the engine once it has been used", LONG_ONLY, async (t) => {
   const host = await serve({ root: DIST });
   t.after(host.close);
   const { page } = await visit(stage.browser, `${host.url}/`, { serviceWorkers: "allow" });

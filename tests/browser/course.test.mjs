@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setUp, started } from "./harness.mjs";
 import { download, share } from "./sharing.mjs";
+import { sampled } from "./sample.mjs";
 
 const stage = await setUp();
 
@@ -24,13 +25,13 @@ async function openWithoutEngine(t, path, options) {
 const boxes = (page) =>
   page.locator(".step h2, .setup, .question, .answer").evaluateAll((parts) => parts.map((part) => [part.textContent, part.getBoundingClientRect().toJSON()]));
 
-for (const [path, width, height] of [
+for (const [path, width, height] of sampled([
   ["", 1280, 720],
   ["", 390, 844],
   ["#1~cache.step~3.end", 1440, 900],
   ["#1~raft.step~1.end", 390, 844],
   ["?embed=1&lesson=1#1.two-phase-commit", 680, 720],
-]) {
+], 4)) {
   test(`a guess before the engine arrives is kept, and the text does not move: /${path} at ${width} px`, async (t) => {
     const { page, release } = await openWithoutEngine(t, path, { width, height });
     await page.locator(".answer").nth(1).click();

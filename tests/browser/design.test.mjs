@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { screenshot, setUp, wrong } from "./harness.mjs";
 import { click, component, notice, place, standAt, sticksOut } from "./gestures.mjs";
+import { sampled } from "./sample.mjs";
 
 const stage = await setUp();
 
@@ -78,7 +79,7 @@ test("an outage and its fix take fewer than 20 actions", async (t) => {
   await screenshot(page, "design-compared");
   assert.deepEqual(await wrong(page), []);
 
-  for (const [query, width] of [["", 390], ["?embed=1&autoplay=0", 680]]) {
+  for (const [query, width] of sampled([["", 390], ["?embed=1&autoplay=0", 680]], 2)) {
     const opened = await stage.open(t, query + fragment, { width, height: 700 });
     await opened.locator(".comparison td", { hasText: `${fixed.toFixed(1)}/s` }).first().waitFor();
     await opened.locator(".comparison td", { hasText: `${outage.toFixed(1)}/s` }).first().waitFor();

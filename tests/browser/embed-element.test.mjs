@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { screenshot, serve, setUp, STRICT_CSP } from "./harness.mjs";
 import { clock, clockPasses } from "./gestures.mjs";
+import { LONG_ONLY } from "./sample.mjs";
 
 const stage = await setUp({ csp: STRICT_CSP });
 const app = stage.host.url;
@@ -114,7 +115,7 @@ test("part of a cluster is shown, and the rest comes with the text", async (t) =
   await clockPasses(figure, 8);
 });
 
-test("ten figures: those far away are pictures, and one that was touched stands where it stood", async (t) => {
+test("ten figures: those far away are pictures, and one that was touched stands where it stood", LONG_ONLY, async (t) => {
   const page = await blog(t, Array.from({ length: 10 }, (_, place) => element(`id="f${place}" style="margin-bottom: 500px"`)).join(""));
   const figure = await runs(page, "#f0");
   await figure.locator("#play").click();
@@ -146,7 +147,7 @@ test("on paper, without scripts, and where nothing is to be loaded, a figure is 
   await runs(asked);
 });
 
-test("far instants are reached before anything is done there, also out of sight", async (t) => {
+test("far instants are reached before anything is done there, also out of sight", LONG_ONLY, async (t) => {
   const page = await blog(t, `<div style="height: 120vh"></div>${element('autoplay="0" t="300"')}`);
   await runs(page);
   assert.equal((await asks(page, "act", "kill sender-1")).at, 300);
@@ -214,7 +215,7 @@ test("what the dialog gives to copy is that figure in another page", async (t) =
   }
 });
 
-test("the page of examples runs, on a desk and on a phone", async (t) => {
+test("the page of examples runs, on a desk and on a phone", LONG_ONLY, async (t) => {
   const host = await serve({ root: stage.root });
   t.after(() => host.close());
   for (const [name, options] of [

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { screenshot, serve, setUp, started, STRICT_CSP } from "./harness.mjs";
 import { clock, clockPasses, countFrames, framesAskedDuring, spot } from "./gestures.mjs";
+import { LONG_ONLY } from "./sample.mjs";
 
 const stage = await setUp({ csp: STRICT_CSP });
 
@@ -101,7 +102,7 @@ test("a figure is dark or light as its address says, whatever the system", async
   await screenshot(dark.page, "embed-dark");
 });
 
-test("the article's figures run, in both themes and on a phone", async (t) => {
+test("the article's figures run, in both themes and on a phone", LONG_ONLY, async (t) => {
   // An article has frames, which the strictest policy for the page itself does not allow.
   const host = await serve({ root: stage.root });
   t.after(() => host.close());

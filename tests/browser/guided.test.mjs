@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setUp, wrong } from "./harness.mjs";
 import { click, clock, component, componentIs, place, settled, sticksOut } from "./gestures.mjs";
+import { hurried, playUntil } from "./playback.mjs";
+import { sampled } from "./sample.mjs";
 
 const stage = await setUp();
 
@@ -12,8 +14,15 @@ const PROJECTOR = { width: 1280, height: 720 };
 
 const open = (t, fragment, options) => stage.open(t, fragment, { firstVisit: true, ...PROJECTOR, ...options });
 const button = (page, name) => page.getByRole("button", { name, exact: true });
-const finished = (page) => page.locator('.step[data-phase="finished"]').waitFor({ timeout: 90_000 });
+const finished = (page) => playUntil(page.locator('.step[data-phase="finished"]'));
 const title = (page, name) => page.getByRole("heading", { name, exact: true }).waitFor();
+
+/** Carries out the first screen's action, and skips to its result. */
+async function killAndSkip(page) {
+  await button(page, "Kill").click();
+  await button(page, "Skip to the result").click();
+  await finished(page);
+}
 
 /** Returns the texts of the controls that can be seen. */
 const controls = (page) =>
@@ -69,7 +78,7 @@ test("a challenge is solved by hand, and the gallery shows it", async (t) => {
   const ejectionTime = page.getByRole("slider", { name: /^Ejection time/ });
   while (parseFloat(await ejectionTime.getAttribute("aria-valuetext")) > 5) await ejectionTime.press("ArrowLeft");
   await button(page, "Test it").click();
-  await page.getByText(/^Solved, here and in 4 more runs: .*least-connections/).waitFor({ timeout: 90_000 });
+  await playUntil(page.getByText(/^Solved, here and in 4 more runs: .*least-connections/));
   await page.getByRole("link", { name: "All scenarios" }).click();
   await page.locator("summary", { hasText: "Side trips" }).click();
   await page.locator('.card[data-name="balancing"]').getByText("★ challenge solved").waitFor();
@@ -96,8 +105,7 @@ test("a link's tools are below it, clear of its tooltip", async (t) => {
 
 test("a notice stays in place until it has faded, and then takes no room", async (t) => {
   const page = await open(t, "");
-  await button(page, "Kill").click();
-  await finished(page);
+  await killAndSkip(page);
   await button(page, "All controls").click();
   await button(page, "Share").click();
   const reader = await open(t, new URL(await page.locator("#link-moment").inputValue()).hash);
@@ -114,8 +122,7 @@ test("a notice stays in place until it has faded, and then takes no room", async
 
 test("All controls keeps the run and is remembered", async (t) => {
   const page = await open(t, "");
-  await button(page, "Kill").click();
-  await finished(page);
+  await killAndSkip(page);
   // The result's picture is held at an earlier moment, but the address names the end of the run.
   await page.waitForURL(/kill~sender-1(?!.*\.play)/);
   const [, amount, unit] = page.url().match(/\.at~(\d+)(us|ms|s)\b/);
@@ -132,8 +139,7 @@ test("All controls keeps the run and is remembered", async (t) => {
 
 test("the address bar shares the result, and Back returns to it", async (t) => {
   const page = await open(t, "");
-  await button(page, "Kill").click();
-  await finished(page);
+  await killAndSkip(page);
   const outcome = await page.locator(".outcome").innerText();
   await page.waitForURL(/kill~sender-1(?!.*\.play)/);
   const other = await stage.goto(t, page.url(), { firstVisit: true });
@@ -159,7 +165,7 @@ test("the tour's first figure works with its first click", async (t) => {
   await page.locator("iframe").first().scrollIntoViewIfNeeded();
   const figure = page.frameLocator("iframe").first();
   await figure.locator("button.act").click();
-  await figure.locator(".answer.right").waitFor({ timeout: 90_000 });
+  await hurried(figure, () => figure.locator(".answer.right").waitFor({ timeout: 90_000 }));
   assert.equal(await page.evaluate(() => localStorage.getItem("faultline.steps")), null, "an embed stores nothing");
 });
 
@@ -171,7 +177,7 @@ test("progress from lessons with tasks still shows in the gallery", async (t) =>
   assert.deepEqual([await progress("raft"), await progress("paxos"), await progress("chat")], [["3 of 11 done"], ["✓ done"], []]);
 });
 
-for (const width of [390, 820, 1280]) {
+for (const width of sampled([390, 820, 1280], 3)) {
   test(`a long notice is wide enough to read, and the nodes stay clear of it: ${width} px`, async (t) => {
     const page = await open(t, "#1~chat.r~1.e~4.kill~sender-1~1s.at~2s.d~0123456789abcdef.end", { width, height: 720 });
     await page.locator(".message.warn").first().waitFor();

@@ -6,6 +6,7 @@ import { screenshot, setUp, started, wrong } from "./harness.mjs";
 import { click, seldom, standAt } from "./gestures.mjs";
 import { STATES } from "./states.mjs";
 import { english, texts } from "./untold.mjs";
+import { sampled } from "./sample.mjs";
 
 const stage = await setUp();
 
@@ -36,8 +37,8 @@ test("who chooses Chinese reads Chinese, also after the page was loaded again", 
   assert.equal(await page.getByText("分享").count(), 0);
 });
 
-// In light colours; axe.test.mjs sees the dark ones.
-for (const [name, link, reach] of STATES) {
+// In light colours; axe.test.mjs sees the dark ones, and samples other states.
+for (const [name, link, reach] of sampled(STATES, 4, 1)) {
   test(`in Chinese, ${name}`, async (t) => {
     const query = link.startsWith("?") ? link.replace("#", "&lang=zh-Hans#") : `?lang=zh-Hans${link}`;
     const page = await stage.open(t, query);

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { setUp } from "./harness.mjs";
 import { sampled } from "./sample.mjs";
 import { settled } from "./gestures.mjs";
+import { hurried, playUntil } from "./playback.mjs";
 
 const stage = await setUp();
 
@@ -14,17 +15,6 @@ const SIZES = [
   { width: 390, height: 844 },
 ];
 const names = readdirSync(new URL("../../static/scenarios", import.meta.url)).map((file) => file.replace(".toml", ""));
-
-/** Makes every animation frame last 100 ms while `window.hurry` is set, which is the most that playback accepts. */
-function allowHurrying() {
-  const request = window.requestAnimationFrame.bind(window);
-  let [now, last] = [0, 0];
-  window.requestAnimationFrame = (callback) =>
-    request((time) => {
-      if (time !== last) [now, last] = [now + (window.hurry ? 100 : time - last), time];
-      callback(now);
-    });
-}
 
 /** Returns a line for each size at which the step's text needs scrolling or its button is out of sight. */
 async function misfits(page, place) {
@@ -58,24 +48,18 @@ async function act(page) {
   await hint.click();
 }
 
-for (const name of sampled(names, 9)) {
+for (const name of sampled(names, 36, 9)) {
   test(`every step fits and reaches its result: ${name}`, { timeout: 600_000 }, async (t) => {
-    const page = await stage.goto(t, "about:blank", { firstVisit: true, ...SIZES[1] });
-    await page.addInitScript(allowHurrying);
-    await page.goto(`${stage.host.url}/#1.${name}`);
+    const page = await stage.open(t, `#1.${name}`, { firstVisit: true, ...SIZES[1] });
     const picker = page.locator(".step-picker select");
     await picker.waitFor();
     const found = [];
     for (let index = 0; index < (await picker.locator("option").count()) - 1; index += 1) {
       await picker.selectOption({ index });
-      await page.evaluate(() => (window.hurry = true));
-      await page.getByText("The run will pause").waitFor({ state: "detached" });
-      await page.evaluate(() => (window.hurry = false));
+      await hurried(page, () => page.getByText("The run will pause").waitFor({ state: "detached" }));
       found.push(...(await misfits(page, `step ${index + 1}`)));
       await act(page);
-      await page.evaluate(() => (window.hurry = true));
-      await page.locator(".answer.right, .remark.solved, .steps .next.primary").first().waitFor({ timeout: 120_000 });
-      await page.evaluate(() => (window.hurry = false));
+      await playUntil(page.locator(".answer.right, .remark.solved, .steps .next.primary").first());
       found.push(...(await misfits(page, `the result of step ${index + 1}`)));
     }
     assert.deepEqual(found, []);

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { deflateRawSync, gzipSync } from "node:zlib";
 import { clock } from "./gestures.mjs";
 import { DIST, serve, setUp, started, STRICT_CSP, visit, wrong } from "./harness.mjs";
+import { sampled } from "./sample.mjs";
 
 const APP = "/faultline_bg.wasm.xz";
 const EMBED = "/faultline-embed_bg.wasm.xz";
@@ -129,7 +130,7 @@ test("the loading screen follows the system's theme unless the URL names one", a
 
 test("a custom or unknown scenario gets a loading screen without a poster", async (t) => {
   const app = await host(t, { root: DIST });
-  for (const link of [CUSTOM, "#1z~raft~AAAA.end", "#1.no-such-scenario", "?src=missing.json#1~raft.end"]) {
+  for (const link of sampled([CUSTOM, "#1z~raft~AAAA.end", "#1.no-such-scenario", "?src=missing.json#1~raft.end"], 2)) {
     const { page } = await visit(stage.browser, `${app.url}/${link}`);
     await started(page);
     await page.context().close();
@@ -137,7 +138,7 @@ test("a custom or unknown scenario gets a loading screen without a poster", asyn
   }
 });
 
-for (const gzip of [false, true]) {
+for (const gzip of sampled([false, true], 2)) {
   test(`the bar shows the share of the wasm that has arrived from a host ${gzip ? "with" : "without"} compression`, async (t) => {
     const app = await halfwayHost(t, APP, { gzip });
     const page = await open(t, app.url);
@@ -201,7 +202,7 @@ test("the first screen takes over from its poster, and a click on the server off
   assert((await clock(page)) > 6.15);
 });
 
-for (const [width, height] of [[1440, 900], [1280, 720]]) {
+for (const [width, height] of sampled([[1440, 900], [1280, 720]], 2)) {
   test(`the server stays where the poster showed it, at ${width} px`, async (t) => {
     const app = await halfwayHost(t, APP);
     const page = await open(t, app.url, { firstVisit: true, width, height });
@@ -258,7 +259,8 @@ async function brokenHost(t, path, how) {
 }
 
 const PARTS = [APP, "/faultline.js", "/xz.js", "/boot.js", "/style.css", "/scenarios/raft.js", "/lang/zh-Hans.js"];
-for (const [path, how] of [...PARTS.flatMap((path) => [[path, "fails"], [path, "ends early"]]), [APP, "breaks off"]]) {
+const FAILURES = [...PARTS.flatMap((path) => [[path, "fails"], [path, "ends early"]]), [APP, "breaks off"]];
+for (const [path, how] of sampled(FAILURES, 5)) {
   test(`if ${path} ${how}, the page says so, and Retry starts it`, async (t) => {
     const app = await brokenHost(t, path, how);
     const page = await openFailing(t, `${app.url}/${path.includes("lang") ? "?lang=zh-Hans" : ""}#1.raft`);

@@ -5,6 +5,8 @@ import { createServer } from "node:http";
 import { test } from "node:test";
 import { setUp, started, visit } from "./harness.mjs";
 import { clock, clockPasses, componentIs, later, notice, press, standAt } from "./gestures.mjs";
+import { holdSeek, hurried } from "./playback.mjs";
+import { IS_LONG, sampled } from "./sample.mjs";
 
 const stage = await setUp();
 
@@ -67,7 +69,7 @@ test("the sender chooses what whoever opens the link sees first", async (t) => {
 
   const other = await stage.open(t, fragment(link));
   await other.locator("#play[aria-label=Pause]").waitFor();
-  await notice(other, /Replayed the shared run to [\d.]+ s\./);
+  await hurried(other, () => notice(other, /Replayed the shared run to [\d.]+ s\./));
   await other.locator("#play[aria-label=Play]").waitFor();
   assert.equal(await clock(other), 4);
 });
@@ -129,12 +131,12 @@ test("a scenario is fetched from another host, which is named, and what cannot b
   assert.match(link, /\?src=[^#]*#1~my-town\./, "and the link is short");
   await page.goto("about:blank");
 
-  for (const [path, told] of [
+  for (const [path, told] of sampled([
     ["/closed.json", /blocks cross-origin requests/],
     ["/large.json", /exceeds the limit of 16000000 bytes/],
     ["/none.json", /responded with HTTP status 404/],
     ["/page.html", /unknown format; expected a scenario/],
-  ]) {
+  ], 3)) {
     // Chromium writes a refused fetch to the console, whatever the page does about it.
     const { page, errors } = await visit(stage.browser, `${stage.host.url}/${at(path)}`);
     await started(page);
@@ -164,7 +166,7 @@ test("what is no link is told in a sentence, and the chat runs", async (t) => {
     "with a script": ["#1.chat.<script>window.hurt=1</script>", /an invalid character/],
     "with a picture that fails": ["#1.<img src=x onerror=window.hurt=1>", /an invalid character/],
   };
-  for (const [what, [hash, told]] of Object.entries(broken)) {
+  for (const [what, [hash, told]] of sampled(Object.entries(broken), 3)) {
     await t.test(`a link ${what}`, async (t) => {
       const page = await stage.open(t, hash);
       const said = page.getByRole("status").locator(".message");
@@ -235,26 +237,31 @@ test("what is no link is told in a sentence, and the chat runs", async (t) => {
 });
 
 test("a link to a late moment goes there before one's eyes, arrives, and says so", async (t) => {
-  const page = await stage.open(t, "#1~chat.kill~sender-1~5s.at~1200s.end");
+  const late = IS_LONG ? 1200 : 300;
+  const page = await stage.open(t, `#1~chat.kill~sender-1~5s.at~${late}s.end`);
   await page.locator("#play[aria-label=Play]").waitFor();
-  await page.locator("#clock", { hasText: "1200.000" }).waitFor();
+  await page.locator("#clock", { hasText: `${late}.000` }).waitFor();
   await page.locator(".journey").waitFor({ state: "detached" });
   await page.locator("#share").click();
   const link = (await page.locator("#link-moment").inputValue()).split("#")[1];
   const again = await stage.open(t, `#${link}`);
   await notice(again, /Replayed the shared run to [\d.]+ s\./);
-  assert.equal(await clock(again), 1200);
+  assert.equal(await clock(again), late);
 });
 
 test("what is shared on a long way is where it leads, and the run plays on afterwards", async (t) => {
-  const page = await stage.open(t, "#1~chat.at~12000s.play.end");
+  const late = IS_LONG ? 12_000 : 600;
+  const page = await stage.goto(t, "about:blank");
+  await page.addInitScript(holdSeek);
+  await page.goto(`${stage.host.url}/#1~chat.at~${late}s.play.end`);
   await page.locator(".journey").waitFor();
   await page.locator("#share").dispatchEvent("click");
   await page.locator(".dialog .waits progress").waitFor();
-  assert.match(await page.locator("#link-moment").inputValue({ timeout: 120_000 }), /at~12000s/);
+  await page.evaluate(() => window.resumeSeek());
+  assert.match(await page.locator("#link-moment").inputValue({ timeout: 120_000 }), new RegExp(`at~${late}s`));
   await page.locator("#copy-moment:focus").waitFor();
   await page.keyboard.press("Escape");
-  await clockPasses(page, 12_000.1);
+  await clockPasses(page, late + 0.1);
 });
 
 test("a link with an open view shows a readable notice above the controls", async (t) => {

@@ -5,6 +5,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { click, componentIs, standAt } from "./gestures.mjs";
 import { screenshot, setUp } from "./harness.mjs";
+import { LONG_ONLY } from "./sample.mjs";
 
 const stage = await setUp();
 const SHOP = `flowchart LR
@@ -32,7 +33,7 @@ test("one click corrects a guess, and Undo takes it back", async (t) => {
   await note.waitFor();
 });
 
-test("slow payments hold up browsing, a bulkhead fixes it, and the report says why, in 10 actions", async (t) => {
+test("slow payments hold up browsing, a bulkhead fixes it, and the report says why, in 10 actions", LONG_ONLY, async (t) => {
   const page = await openWith(t, SHOP);
   const editor = page.locator("#editor");
   // Seeking stands in for waiting.

@@ -7,6 +7,7 @@ import { extname, join } from "node:path";
 import { test } from "node:test";
 import { pause } from "./gestures.mjs";
 import { DIST, serve, setUp, started, visit } from "./harness.mjs";
+import { LONG_ONLY } from "./sample.mjs";
 
 const stage = await setUp();
 
@@ -117,7 +118,7 @@ async function controlledTab(site) {
   return tab;
 }
 
-test("Reload works in a tab after another tab has activated the new version", async (t) => {
+test("Reload works in a tab after another tab has activated the new version", LONG_ONLY, async (t) => {
   const site = await hostSite(t);
   const first = await controlledTab(site);
   const second = await site.openTab();
@@ -128,7 +129,7 @@ test("Reload works in a tab after another tab has activated the new version", as
   assert.equal(await acceptUpdate(second), NEW);
 });
 
-test("Reload works while another tab sends requests to the old worker", async (t) => {
+test("Reload works while another tab sends requests to the old worker", LONG_ONLY, async (t) => {
   const site = await hostSite(t);
   const tab = await controlledTab(site);
   const busy = await site.openTab();
@@ -141,7 +142,7 @@ test("Reload works while another tab sends requests to the old worker", async (t
   assert.equal(await acceptUpdate(tab), NEW);
 });
 
-test("Reload works in the tab of the first visit, which no worker controls", async (t) => {
+test("Reload works in the tab of the first visit, which no worker controls", LONG_ONLY, async (t) => {
   const site = await hostSite(t);
   const tab = await site.openTab();
   assert(!(await isControlled(tab)));
@@ -150,7 +151,7 @@ test("Reload works in the tab of the first visit, which no worker controls", asy
   assert.equal(await acceptUpdate(tab), NEW);
 });
 
-test("Reload works in an uncontrolled tab while a controlled tab keeps the new worker waiting", async (t) => {
+test("Reload works in an uncontrolled tab while a controlled tab keeps the new worker waiting", LONG_ONLY, async (t) => {
   const site = await hostSite(t);
   const uncontrolled = await site.openTab();
   const controlled = await site.openTab();
@@ -161,7 +162,7 @@ test("Reload works in an uncontrolled tab while a controlled tab keeps the new w
   assert.equal(await runningVersion(controlled), OLD, "a tab reloads only on request");
 });
 
-test("a tab of the old version still gets its files after a failed and then a successful update", async (t) => {
+test("a tab of the old version still gets its files after a failed and then a successful update", LONG_ONLY, async (t) => {
   const site = await hostSite(t);
   const first = await controlledTab(site);
   const second = await site.openTab();
@@ -184,7 +185,7 @@ test("every file is updated behind a shared cache that ignores no-cache", async 
 });
 
 for (const late of ["film.js", "gallery.html"]) {
-  test(`an update succeeds after a shared cache has stored the old ${late} during an upload`, async (t) => {
+  test(`an update succeeds after a shared cache has stored the old ${late} during an upload`, LONG_ONLY, async (t) => {
     const site = await hostSite(t, allButEntryPoints);
     const tab = await controlledTab(site);
     site.files = release(NEW).set(late, site.files.get(late));
@@ -196,7 +197,7 @@ for (const late of ["film.js", "gallery.html"]) {
   });
 }
 
-test("an update succeeds on a host that rewrites every page", async (t) => {
+test("an update succeeds on a host that rewrites every page", LONG_ONLY, async (t) => {
   const site = await hostSite(t, allButEntryPoints);
   const tab = await controlledTab(site);
   site.files = release(NEW);
@@ -207,7 +208,7 @@ test("an update succeeds on a host that rewrites every page", async (t) => {
   assert.equal(await acceptUpdate(tab), NEW);
 });
 
-test("a page that only the new release has gets its styles while the old worker is active", async (t) => {
+test("a page that only the new release has gets its styles while the old worker is active", LONG_ONLY, async (t) => {
   const site = await hostSite(t);
   const tab = await controlledTab(site);
   // Keeping the old worker's script rules out that the new release is cached in time.
@@ -218,7 +219,7 @@ test("a page that only the new release has gets its styles while the old worker 
   assert(await tab.evaluate(() => document.querySelector("link[rel=stylesheet]").sheet?.cssRules.length > 0));
 });
 
-test("a cached page never gets code of another version from the host", async (t) => {
+test("a cached page never gets code of another version from the host", LONG_ONLY, async (t) => {
   const site = await hostSite(t);
   const tab = await controlledTab(site);
   await assert.rejects(tab.evaluate((url) => fetch(url), `film.js?v=${NEW}`), /Failed to fetch/);
