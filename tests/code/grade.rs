@@ -254,21 +254,6 @@ fn a_submission_that_takes_too_long_does_not_stop_the_others() {
 }
 
 #[test]
-#[cfg(unix)]
-fn executables_run_only_on_request_and_links_out_of_a_folder_are_not_followed() {
-    let project = lab()
-        .with_executable("class/a/run", &format!("#!/usr/bin/env node\n{}", include_str!("programs/process.cjs")))
-        .with_executable("class/b/run", "#!/bin/sh\necho oops >&2; exit 1")
-        .with("class/c/notes", "");
-    std::os::unix::fs::symlink("../../main.js", project.0.path().join("class/c/main.js")).unwrap();
-    let unrequested = [("a", "invalid", "--bin"), ("b", "invalid", "--bin"), ("c", "invalid", "outside")];
-    assert_marks(&grade(&project, "write-echo class/*"), &unrequested);
-    let expected = [("a", "passed", "1 seed"), ("b", "failed", "replays/b.html"), ("c", "invalid", "no such file")];
-    assert_marks(&grade(&project, "write-echo class/* --bin run --runs 1"), &expected);
-    assert!(project.read("replays/b.html").contains("oops"));
-}
-
-#[test]
 fn a_roster_reads_the_same_in_every_dialect() {
     let plain = format!("Time,Name,Link\n9:00,Zoë,{FIX}\n9:05,B,main.js\n9:10,C,\n");
     let utf16: Vec<u8> =
@@ -354,4 +339,25 @@ fn no_student_is_lost_or_misread() {
     let marks = assert_grades(&project, "write-echo --runs 1", &[("a.zip", "passed", ""), ("b.js.txt", "passed", "")]);
     assert_eq!(marks[1]["submission"], "b");
     assert_eq!(grade(&project, "write-echo --runs 1 ana/main.js")[0]["submission"], "ana");
+}
+
+/// `make test` selects these tests by the name of the module.
+#[cfg(unix)]
+mod needs_node {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Node.js"]
+    fn executables_run_only_on_request_and_links_out_of_a_folder_are_not_followed() {
+        let project = lab()
+            .with_executable("class/a/run", &format!("#!/usr/bin/env node\n{}", include_str!("programs/process.cjs")))
+            .with_executable("class/b/run", "#!/bin/sh\necho oops >&2; exit 1")
+            .with("class/c/notes", "");
+        std::os::unix::fs::symlink("../../main.js", project.0.path().join("class/c/main.js")).unwrap();
+        let unrequested = [("a", "invalid", "--bin"), ("b", "invalid", "--bin"), ("c", "invalid", "outside")];
+        assert_marks(&grade(&project, "write-echo class/*"), &unrequested);
+        let expected = [("a", "passed", "1 seed"), ("b", "failed", "replays/b.html"), ("c", "invalid", "no such file")];
+        assert_marks(&grade(&project, "write-echo class/* --bin run --runs 1"), &expected);
+        assert!(project.read("replays/b.html").contains("oops"));
+    }
 }

@@ -1,11 +1,6 @@
 //! `faultline test --bin`. The runs mostly wait, so a test starts its cases together.
 
-use std::process::{Child, Command, Stdio};
 use std::thread;
-use std::time::Duration;
-
-use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
 
 use crate::project::Project;
 
@@ -19,52 +14,6 @@ fn concurrently<T: Sync>(cases: &[T], check: impl Fn(&T) + Sync) {
 
 fn shell(script: &str) -> Project {
     Project::new(PROGRAM).with_executable("node.sh", &format!("#!/bin/sh\n{}\n", script.replace("INIT", INIT)))
-}
-
-#[test]
-fn faults_fail_only_the_programs_that_do_not_tolerate_them() {
-    let cases: [(&str, i32, &[&str]); 6] = [
-        ("retry --node-count 3 --nemesis partition,pause --latency 20", 0, &["PASSED", "not repeated from its seed"]),
-        ("no-retry --node-count 3 --nemesis partition", 1, &["no-lost-values", "broadcast_ok", "is cut", "read_ok"]),
-        ("no-retry --node-count 3 –-nemesis partition", 1, &["is read as --nemesis", "no-lost-values"]),
-        ("no-retry --node-count 1 --nemesis partition", 0, &["No fault took effect"]),
-        ("retry --node-count 1 --nemesis kill", 1, &["n0 lost its memory"]),
-        ("durable --node-count 1 --nemesis kill", 0, &["PASSED"]),
-    ];
-    concurrently(&cases, |(options, code, texts)| {
-        // Writing the page replays the run, which a debug build compares with the original.
-        let command =
-            format!("test -w broadcast --time-limit 6 --rate 50 --seed 1 -o run.html --bin node main.js {options}");
-        let result = Project::new(PROGRAM).run(&command).expect(*code, texts);
-        assert_eq!(result.stdout.contains("No fault took effect"), texts[0] == "No fault took effect");
-    });
-}
-
-#[test]
-fn a_slow_start_neither_shortens_the_workload_nor_lets_peers_overtake_init() {
-    let command = "test -w echo --node-count 2 --time-limit 2 --rate 20 --seed 1 --json --bin node main.js slow-init";
-    let result = Project::new(PROGRAM).run(command).expect(0, &[]).json();
-    assert_eq!(result["real_time"], true);
-    assert!(result["statistics"]["ok"].as_u64().unwrap() > 5, "{result}");
-}
-
-#[test]
-fn check_history_agrees_with_the_verdict() {
-    concurrently(
-        &[("--bin node main.js proxy", 0), ("--bin node main.js", 1), ("--js main.js", 1)],
-        |(program, code)| {
-            let project = Project::new(PROGRAM);
-            let options = "-w lin-kv --node-count 2 --time-limit 2 --rate 200 --nemesis partition --seed 1 --history h.jsonl --json";
-            let result = project.run(&format!("test {options} {program}")).expect(*code, &[]).json();
-            let entries: Vec<Value> =
-                project.read("h.jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-            assert_eq!(
-                result["statistics"]["operations"],
-                json!(entries.iter().filter(|entry| entry["type"] == "invoke").count())
-            );
-            assert_eq!(project.run("check-history h.jsonl").expect(*code, &["linearizable"]).stderr, "");
-        },
-    );
 }
 
 #[test]
@@ -134,63 +83,139 @@ fn a_program_that_cannot_start_is_invalid_input_and_replaces_no_file() {
     }
 }
 
-fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
-    let is_met = (0..3_000).any(|_| {
-        thread::sleep(Duration::from_millis(10));
-        condition()
-    });
-    assert!(is_met, "timed out until {what}");
-}
+/// `make test` selects these tests by the name of the module.
+mod needs_node {
+    use std::process::{Child, Command, Stdio};
+    use std::time::Duration;
 
-/// Returns the state letter of each process that has written its ID to the file `pids`, unless it has ended.
-fn states(project: &Project) -> String {
-    let state =
-        |pid: &str| std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?.rsplit_once(") ")?.1.chars().next();
-    project.read("pids").split_whitespace().filter_map(state).filter(|state| *state != 'Z').collect()
-}
+    use rustix::process::{Pid, Signal, kill_process};
+    use serde_json::{Value, json};
 
-fn start(project: &Project, options: &str) -> Child {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
-    command.args(ONE_ECHO.split(' ')).args(["--bin", "node.sh"]).args(options.split(' '));
-    command.current_dir(&project.0).env("TMPDIR", project.0.path()).stdout(Stdio::null()).spawn().unwrap()
-}
+    use super::*;
 
-#[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "it reads /proc")]
-fn no_descendant_outlives_the_command() {
-    let endings =
-        [(None, Some(0)), (Some(Signal::INT), Some(130)), (Some(Signal::TERM), Some(143)), (Some(Signal::KILL), None)];
-    concurrently(&endings, |(signal, code)| {
-        // Only a command that is still running can find a descendant outside the process group.
-        let detach = if code.is_some() { "setsid" } else { "" };
-        let script = format!(
-            "trap '' HUP INT TERM; {detach} sleep 99 & a=$!; sleep 99 & echo $$ $a $! >pids; exec node main.js"
+    #[test]
+    #[ignore = "needs Node.js"]
+    fn faults_fail_only_the_programs_that_do_not_tolerate_them() {
+        let cases: [(&str, i32, &[&str]); 6] = [
+            (
+                "retry --node-count 3 --nemesis partition,pause --latency 20",
+                0,
+                &["PASSED", "not repeated from its seed"],
+            ),
+            (
+                "no-retry --node-count 3 --nemesis partition",
+                1,
+                &["no-lost-values", "broadcast_ok", "is cut", "read_ok"],
+            ),
+            ("no-retry --node-count 3 –-nemesis partition", 1, &["is read as --nemesis", "no-lost-values"]),
+            ("no-retry --node-count 1 --nemesis partition", 0, &["No fault took effect"]),
+            ("retry --node-count 1 --nemesis kill", 1, &["n0 lost its memory"]),
+            ("durable --node-count 1 --nemesis kill", 0, &["PASSED"]),
+        ];
+        concurrently(&cases, |(options, code, texts)| {
+            // Writing the page replays the run, which a debug build compares with the original.
+            let command =
+                format!("test -w broadcast --time-limit 6 --rate 50 --seed 1 -o run.html --bin node main.js {options}");
+            let result = Project::new(PROGRAM).run(&command).expect(*code, texts);
+            assert_eq!(result.stdout.contains("No fault took effect"), texts[0] == "No fault took effect");
+        });
+    }
+
+    #[test]
+    #[ignore = "needs Node.js"]
+    fn a_slow_start_neither_shortens_the_workload_nor_lets_peers_overtake_init() {
+        let command =
+            "test -w echo --node-count 2 --time-limit 2 --rate 20 --seed 1 --json --bin node main.js slow-init";
+        let result = Project::new(PROGRAM).run(command).expect(0, &[]).json();
+        assert_eq!(result["real_time"], true);
+        assert!(result["statistics"]["ok"].as_u64().unwrap() > 5, "{result}");
+    }
+
+    #[test]
+    #[ignore = "needs Node.js"]
+    fn check_history_agrees_with_the_verdict() {
+        concurrently(
+            &[("--bin node main.js proxy", 0), ("--bin node main.js", 1), ("--js main.js", 1)],
+            |(program, code)| {
+                let project = Project::new(PROGRAM);
+                let options = "-w lin-kv --node-count 2 --time-limit 2 --rate 200 --nemesis partition --seed 1 --history h.jsonl --json";
+                let result = project.run(&format!("test {options} {program}")).expect(*code, &[]).json();
+                let entries: Vec<Value> =
+                    project.read("h.jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+                assert_eq!(
+                    result["statistics"]["operations"],
+                    json!(entries.iter().filter(|entry| entry["type"] == "invoke").count())
+                );
+                assert_eq!(project.run("check-history h.jsonl").expect(*code, &["linearizable"]).stderr, "");
+            },
         );
-        let project = shell(&script).with("pids", "");
-        let files = || project.0.path().read_dir().unwrap().count();
-        let files_before = files();
-        let mut command =
-            start(&project, if signal.is_some() { "--nemesis pause -o run.html" } else { "--time-limit 1" });
-        if let Some(signal) = signal {
-            wait_until("the node and its child are paused", || states(&project).matches('T').count() >= 2);
-            // `timeout` sends its signal twice.
-            (0..2).for_each(|_| kill_process(Pid::from_child(&command), *signal).unwrap());
-        }
-        assert_eq!(command.wait().unwrap().code(), *code);
-        assert_eq!(project.read("pids").split(' ').count(), 3);
-        wait_until("all have ended", || states(&project).is_empty());
-        assert!(code.is_none() || files() == files_before, "temporary files remain");
-    });
-}
+    }
 
-#[test]
-fn a_suspended_runner_causes_no_timeouts() {
-    let project = shell("tee input | node main.js").with("input", "");
-    let mut command = start(&project, "--time-limit 3 --availability total -o result.txt");
-    wait_until("a request arrives", || project.read("input").contains("echo"));
-    kill_process(Pid::from_child(&command), Signal::STOP).unwrap();
-    thread::sleep(Duration::from_secs(6));
-    kill_process(Pid::from_child(&command), Signal::CONT).unwrap();
-    assert!(command.wait().unwrap().success());
-    assert!(project.read("result.txt").contains("The runner was up to"));
+    fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+        let is_met = (0..3_000).any(|_| {
+            thread::sleep(Duration::from_millis(10));
+            condition()
+        });
+        assert!(is_met, "timed out until {what}");
+    }
+
+    /// Returns the state letter of each process that has written its ID to the file `pids`, unless it has ended.
+    #[cfg(target_os = "linux")]
+    fn states(project: &Project) -> String {
+        let state =
+            |pid: &str| std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?.rsplit_once(") ")?.1.chars().next();
+        project.read("pids").split_whitespace().filter_map(state).filter(|state| *state != 'Z').collect()
+    }
+
+    fn start(project: &Project, options: &str) -> Child {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
+        command.args(ONE_ECHO.split(' ')).args(["--bin", "node.sh"]).args(options.split(' '));
+        command.current_dir(&project.0).env("TMPDIR", project.0.path()).stdout(Stdio::null()).spawn().unwrap()
+    }
+
+    #[test]
+    #[ignore = "needs Node.js"]
+    #[cfg(target_os = "linux")]
+    fn no_descendant_outlives_the_command() {
+        let endings = [
+            (None, Some(0)),
+            (Some(Signal::INT), Some(130)),
+            (Some(Signal::TERM), Some(143)),
+            (Some(Signal::KILL), None),
+        ];
+        concurrently(&endings, |(signal, code)| {
+            // Only a command that is still running can find a descendant outside the process group.
+            let detach = if code.is_some() { "setsid" } else { "" };
+            let script = format!(
+                "trap '' HUP INT TERM; {detach} sleep 99 & a=$!; sleep 99 & echo $$ $a $! >pids; exec node main.js"
+            );
+            let project = shell(&script).with("pids", "");
+            let files = || project.0.path().read_dir().unwrap().count();
+            let files_before = files();
+            let mut command =
+                start(&project, if signal.is_some() { "--nemesis pause -o run.html" } else { "--time-limit 1" });
+            if let Some(signal) = signal {
+                wait_until("the node and its child are paused", || states(&project).matches('T').count() >= 2);
+                // `timeout` sends its signal twice.
+                (0..2).for_each(|_| kill_process(Pid::from_child(&command), *signal).unwrap());
+            }
+            assert_eq!(command.wait().unwrap().code(), *code);
+            assert_eq!(project.read("pids").split(' ').count(), 3);
+            wait_until("all have ended", || states(&project).is_empty());
+            assert!(code.is_none() || files() == files_before, "temporary files remain");
+        });
+    }
+
+    #[test]
+    #[ignore = "needs Node.js"]
+    fn a_suspended_runner_causes_no_timeouts() {
+        let project = shell("tee input | node main.js").with("input", "");
+        let mut command = start(&project, "--time-limit 3 --availability total -o result.txt");
+        wait_until("a request arrives", || project.read("input").contains("echo"));
+        kill_process(Pid::from_child(&command), Signal::STOP).unwrap();
+        thread::sleep(Duration::from_secs(6));
+        kill_process(Pid::from_child(&command), Signal::CONT).unwrap();
+        assert!(command.wait().unwrap().success());
+        assert!(project.read("result.txt").contains("The runner was up to"));
+    }
 }

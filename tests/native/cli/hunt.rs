@@ -104,25 +104,33 @@ fn shards_divide_the_runs() {
     }
 }
 
-#[test]
+/// `make test` selects these tests by the name of the module.
 #[cfg(unix)]
-fn shards_under_gnu_parallel_find_the_same_first_violation() {
-    let lookup = Command::new("sh").args(["tools/setup.sh", "where", "parallel"]).output().expect("sh runs");
-    let parallel = String::from_utf8(lookup.stdout).expect("a path");
-    if parallel.trim().is_empty() {
-        return eprintln!("skipped: GNU parallel is not installed; run `sh tools/setup.sh parallel`");
+mod needs_parallel {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs GNU parallel"]
+    fn shards_under_gnu_parallel_find_the_same_first_violation() {
+        let lookup = Command::new("sh").args(["tools/setup.sh", "where", "parallel"]).output().expect("sh runs");
+        let parallel = String::from_utf8(lookup.stdout).expect("a path");
+        assert!(!parallel.trim().is_empty(), "GNU parallel is not installed; run `sh tools/setup.sh parallel`");
+        let mut command = Command::new(parallel.trim());
+        command
+            .arg("--quote")
+            .arg(env!("CARGO_BIN_EXE_faultline"))
+            .args(SEARCH)
+            .args(["--jobs", "1", "--shard", "{}/4"]);
+        let output = command.args([":::", "1", "2", "3", "4"]).output().expect("parallel runs");
+        let shards: Vec<serde_json::Value> =
+            serde_json::Deserializer::from_slice(&output.stdout).into_iter().flatten().collect();
+        assert_eq!(shards.len(), 4, "{}", String::from_utf8_lossy(&output.stderr));
+        let violations: Vec<_> =
+            shards.iter().map(|shard| &shard["violation"]).filter(|violation| !violation.is_null()).collect();
+        assert_eq!(output.status.code(), Some(violations.len() as i32), "parallel counts the failed jobs");
+        assert_eq!(
+            violations.into_iter().min_by_key(|violation| violation["run"].as_u64()),
+            Some(&search(&[]).json()["violation"])
+        );
     }
-    let mut command = Command::new(parallel.trim());
-    command.arg("--quote").arg(env!("CARGO_BIN_EXE_faultline")).args(SEARCH).args(["--jobs", "1", "--shard", "{}/4"]);
-    let output = command.args([":::", "1", "2", "3", "4"]).output().expect("parallel runs");
-    let shards: Vec<serde_json::Value> =
-        serde_json::Deserializer::from_slice(&output.stdout).into_iter().flatten().collect();
-    assert_eq!(shards.len(), 4, "{}", String::from_utf8_lossy(&output.stderr));
-    let violations: Vec<_> =
-        shards.iter().map(|shard| &shard["violation"]).filter(|violation| !violation.is_null()).collect();
-    assert_eq!(output.status.code(), Some(violations.len() as i32), "parallel counts the failed jobs");
-    assert_eq!(
-        violations.into_iter().min_by_key(|violation| violation["run"].as_u64()),
-        Some(&search(&[]).json()["violation"])
-    );
 }

@@ -7,7 +7,7 @@
 #![expect(clippy::disallowed_methods, reason = "the test reads the manual and runs its commands")]
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
@@ -49,10 +49,32 @@ fn run_page(path: &Path) -> usize {
     count
 }
 
-#[test]
-fn the_commands_in_the_manual_work() {
+/// Returns the pages that have a command which starts Node.js, and the other pages.
+fn pages_with_and_without_node() -> (Vec<PathBuf>, Vec<PathBuf>) {
     let pages = fs::read_dir(Path::new(ROOT).join("docs")).unwrap().map(|entry| entry.unwrap().path());
     let pages = pages.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
-    let count: usize = pages.chain([Path::new(ROOT).join("README.md")]).map(|page| run_page(&page)).sum();
+    pages.chain([Path::new(ROOT).join("README.md")]).partition(|page| {
+        let text = fs::read_to_string(page).unwrap();
+        code_blocks(&text).any(|(info, commands)| info == "sh" && commands.contains("--bin node"))
+    })
+}
+
+#[test]
+fn the_commands_in_the_manual_work() {
+    let (_, pages) = pages_with_and_without_node();
+    let count: usize = pages.iter().map(|page| run_page(page)).sum();
     assert!(count >= 20, "only {count} commands were found");
+}
+
+/// `make test` selects these tests by the name of the module.
+mod needs_node {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Node.js"]
+    fn the_commands_in_the_manual_work() {
+        let (pages, _) = pages_with_and_without_node();
+        let count: usize = pages.iter().map(|page| run_page(page)).sum();
+        assert!(count > 0, "no command starts Node.js");
+    }
 }
