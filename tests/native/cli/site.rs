@@ -10,8 +10,12 @@ use std::sync::LazyLock;
 use faultline::scenario::{SHELVES, builtin, builtins, builtins_by_category};
 use faultline::scene::svg::Escaped;
 
-/// The generated files, shared by the tests because generating them runs every scenario.
+/// The generated files, shared by the tests because generating them runs every scenario. `make test` has generated
+/// them for the bundle, and names their folder in `FAULTLINE_SITE_FROM`.
 static SITE: LazyLock<PathBuf> = LazyLock::new(|| {
+    if let Some(folder) = std::env::var_os("FAULTLINE_SITE_FROM").filter(|folder| !folder.is_empty()) {
+        return PathBuf::from(folder);
+    }
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("site");
     let _ = fs::remove_dir_all(&folder);
     let output = Command::new(env!("CARGO_BIN_EXE_faultline")).arg("site").arg(&folder).output().unwrap();
