@@ -3,6 +3,9 @@
 
 #[path = "shared/counting.rs"]
 mod counting;
+#[cfg(not(target_arch = "wasm32"))]
+#[path = "shared/length.rs"]
+mod length;
 
 use std::rc::Rc;
 
@@ -42,6 +45,9 @@ fn snapshot_size(document: Rc<Document>, until: u64, advance: u64) -> (usize, us
 fn reported_snapshot_size_matches_its_allocations() {
     let chats = [(6, 2, 5), (6, 300, 5), (60, 20, 5), (300, 5, 5), (80, 100, 5), (80, 100, 30), (80, 200, 1)];
     let chats = chats.map(|(clients, until, advance)| (format!("{clients} people"), chat(clients), until, advance));
+    // The wasm test cannot read `FAULTLINE_LONG`, so it takes every case.
+    #[cfg(not(target_arch = "wasm32"))]
+    let chats = length::sample(chats, 2, 3);
     let builtins = builtins().map(|name| (name.to_owned(), Rc::new(builtin(name).unwrap()), 20, 5));
     let mut mismatches = Vec::new();
     for (name, document, until, advance) in chats.into_iter().chain(builtins) {

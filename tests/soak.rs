@@ -1,9 +1,10 @@
-//! The chat service under a fault plan for 3 simulated hours, or 24 in `make test-long`. Its properties hold, and
+//! The chat service under a fault plan for 2 simulated hours, or 24 in `make test-long`. Its properties hold, and
 //! memory grows by no more than the snapshot budget after the first hour.
 #![cfg(not(target_arch = "wasm32"))]
 
 #[path = "shared/counting.rs"]
 mod counting;
+#[expect(dead_code, reason = "the other test targets use the rest")]
 #[path = "shared/length.rs"]
 mod length;
 
@@ -33,7 +34,7 @@ up = "20s"
 
 #[test]
 fn properties_hold_and_memory_is_bounded_over_hours() {
-    let hours = length::quick_or_long(3, 24);
+    let hours = length::quick_or_long(2, 24);
     let document = Rc::new(Document::from_toml(CHAT_WITH_FAULTS).unwrap());
     let mut timeline = Timeline::new(document, 20_261_123, Vec::new()).unwrap();
     timeline.advance(Time(HOUR), u64::MAX);

@@ -18,13 +18,11 @@ fn check_history(model: Model, calls: &[Call]) -> Verdict {
     to_history(model, calls).check(None, &mut |_| true).unwrap()
 }
 
-/// The number of random histories per model.
-const HISTORIES: u64 = 24_000;
-
 fn assert_agrees_with_brute_force(model: Model) {
     let mut rng = seeded_rng(model as u64 + 1);
+    let histories: u64 = quick_or_long(6_000, 24_000);
     let mut linearizable = 0;
-    for case in 0..HISTORIES {
+    for case in 0..histories {
         let calls = random_history(model, &mut rng);
         let expected = brute_force(model, &calls);
         linearizable += u64::from(expected);
@@ -40,7 +38,7 @@ fn assert_agrees_with_brute_force(model: Model) {
             Verdict::Unknown(_) => panic!("{model:?} {case}: inconclusive: {calls:#?}"),
         }
     }
-    let fraction = linearizable as f64 / HISTORIES as f64;
+    let fraction = linearizable as f64 / histories as f64;
     assert!((0.2..=0.8).contains(&fraction), "{model:?}: {fraction} of the histories are linearizable");
 }
 
@@ -79,7 +77,7 @@ fn sets_agree_with_brute_force() {
 fn highly_concurrent_histories_with_duplicates_agree_with_brute_force() {
     for model in [Model::CasRegister, Model::Queue, Model::Set] {
         let mut rng = seeded_rng(model as u64 + 1_001);
-        let (mut linearizable, count) = (0, quick_or_long(4_000, 20_000));
+        let (mut linearizable, count) = (0, quick_or_long(1_000, 20_000));
         for case in 0..count {
             let (processes, calls) = (3 + rng.below(4) as u32, 8 + rng.below(5) as u32);
             let values = if rng.below(3) == 0 { 100 } else { 2 };
@@ -158,6 +156,7 @@ fn workloads() -> Vec<(&'static str, Workload)> {
 fn large_histories_are_linearizable_until_corrupted() {
     let mut rng = seeded_rng(5);
     for (name, workload) in workloads() {
+        let workload = Workload { calls: workload.calls / quick_or_long(10, 1), ..workload };
         let mut calls = generate_history(&workload, &mut rng);
         let result = check_history(workload.model, &calls);
         assert!(result == Verdict::Holds, "{name}: {result:#?}");
@@ -193,6 +192,7 @@ fn large_histories_with_duplicate_values_are_decided() {
         ),
     ];
     for (name, workload) in workloads {
+        let workload = Workload { calls: workload.calls / quick_or_long(10, 1), ..workload };
         let mut calls = generate_history(&workload, &mut rng);
         let result = check_history(workload.model, &calls);
         assert!(result == Verdict::Holds, "{name}: {result:#?}");

@@ -32,13 +32,26 @@ fn metric(case: &Value, key: &str) -> f64 {
     case["figures"][key].as_f64().unwrap_or_else(|| panic!("{} has {key}: {case}", case["name"]))
 }
 
+/// Runs each suite on 1 seed. It omits the cases with `breaks`, which need many seeds to find their violation, and the
+/// suite with 5 servers, which repeats the protocols of the one with 3.
+fn run_suites_briefly() -> CommandResult {
+    let folder = tempfile::tempdir().unwrap();
+    for entry in std::fs::read_dir(FOLDER).expect(FOLDER) {
+        let entry = entry.expect("an entry");
+        if entry.file_name() == "servers-5.toml" {
+            continue;
+        }
+        let mut suite: toml::Table = std::fs::read_to_string(entry.path()).unwrap().parse().expect("valid TOML");
+        suite["cases"].as_array_mut().expect("cases").retain(|case| case.get("breaks").is_none());
+        std::fs::write(folder.path().join(entry.file_name()), toml::to_string(&suite).unwrap()).unwrap();
+    }
+    run_cost(&[folder.path().to_str().unwrap(), "--markdown", "--seeds", "1"])
+}
+
 #[test]
 fn every_cost_suite_meets_its_expectations() {
-    // The suite with five servers repeats the protocols of the one with three, so only `make test-long` has it.
-    let paths = std::fs::read_dir(FOLDER).expect(FOLDER).map(|entry| entry.expect("an entry").path());
-    let paths = paths.filter(|path| quick_or_long(!path.ends_with("servers-5.toml"), true));
-    let suites: Vec<String> = paths.map(|path| path.display().to_string()).collect();
-    let output = run_cost(&suites.iter().map(String::as_str).chain(["--markdown"]).collect::<Vec<_>>());
+    let is_brief = quick_or_long(true, false);
+    let output = if is_brief { run_suites_briefly() } else { run_cost(&[FOLDER, "--markdown"]) };
     println!("{}", output.text());
     assert_eq!(output.code, 0, "{}", output.text());
     let text = output.text();
@@ -52,8 +65,9 @@ fn every_cost_suite_meets_its_expectations() {
 /// a request and response for every other server.
 #[test]
 fn message_and_write_counts_match_the_papers() {
-    for n in [3.0, 5.0] {
-        let cases = measure_cases(&[&format!("{FOLDER}/servers-{n}.toml"), "--seeds", "2", "--json"]);
+    for n in quick_or_long(vec![5.0], vec![3.0, 5.0]) {
+        let seeds = quick_or_long("1", "2");
+        let cases = measure_cases(&[&format!("{FOLDER}/servers-{n}.toml"), "--seeds", seeds, "--json"]);
         let case = |name: &str| {
             let matching = cases.iter().find(|case| case["name"].as_str().is_some_and(|other| other.starts_with(name)));
             matching.unwrap_or_else(|| panic!("no case named {name}"))
@@ -279,7 +293,8 @@ fn loss_of_acknowledged_writes_is_detected() {
 
 #[test]
 fn same_seeds_give_identical_output() {
-    let run = || run_cost(&[&format!("{FOLDER}/servers-3.toml"), "--only", "Primary", "--seeds", "2", "--json"]).stdout;
+    let cases = quick_or_long("Primary and backups, synchronous", "Primary");
+    let run = || run_cost(&[&format!("{FOLDER}/servers-3.toml"), "--only", cases, "--seeds", "2", "--json"]).stdout;
     let first = run();
     assert!(!first.is_empty() && first == run(), "{first}");
 }

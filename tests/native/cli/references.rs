@@ -34,9 +34,24 @@ fn references() -> Vec<(String, Table)> {
     paths.into_iter().map(read).collect()
 }
 
-/// These five take 70% of the time. Fewer runs would widen their confidence intervals, so they run only in
-/// `make test-long`.
-const SLOW_REFERENCES: &[&str] = &["choices", "erlang-b", "fan-out", "stale", "storm"];
+/// These take seconds each. Fewer runs would widen their confidence intervals, so they run only in `make test-long`.
+const SLOW_REFERENCES: &[&str] = &[
+    "choices",
+    "disciplines",
+    "erlang-b",
+    "fan-out",
+    "gm1",
+    "gossip",
+    "mg1",
+    "mm1k",
+    "mmc",
+    "network",
+    "redundancy",
+    "stale",
+    "storm",
+    "tied",
+    "voters",
+];
 
 #[test]
 fn published_results_are_reproduced() {

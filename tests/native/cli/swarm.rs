@@ -2,13 +2,18 @@
 //! Each `tests/swarm/NAME.toml` is one suite. Adding a suite needs no Rust.
 #![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
+use std::path::Path;
+
 use faultline::editor::templates;
 use faultline::scenario::{CheckRule, Document, builtin, builtins};
 use toml::{Table, Value};
 
 use crate::shared::binary::{CommandResult, faultline};
+use crate::shared::length::quick_or_long;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/swarm");
+/// The seeds of a suite that does not set them.
+const DEFAULT_SEEDS: i64 = 20;
 
 fn swarm(arguments: &[&str]) -> CommandResult {
     faultline(&[&["swarm"], arguments].concat())
@@ -28,16 +33,53 @@ fn suites() -> Vec<(String, Table)> {
     paths.into_iter().map(read).filter(|(_, suite): &(String, Table)| suite.contains_key("cases")).collect()
 }
 
-#[test]
-fn protocols_hold_and_injected_bugs_are_detected() {
-    let output = swarm(&[FOLDER]);
+fn expects_violation(case: &Value) -> bool {
+    case.get("breaks").is_some()
+}
+
+/// Makes the scenario of a suite or a case independent of the suite's folder.
+fn resolve_scenario(table: &mut Table) {
+    if let Some(Value::String(scenario)) = table.get_mut("scenario")
+        && scenario.ends_with(".toml")
+    {
+        *scenario = format!("{FOLDER}/{scenario}");
+    }
+}
+
+/// Runs the selected cases of every suite with its seeds divided by `divisor`, and returns the report of a pass.
+fn run_cases(is_selected: impl Fn(&Value) -> bool, divisor: i64) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    for (path, mut suite) in suites() {
+        let seeds = suite.get("seeds").and_then(Value::as_integer).unwrap_or(DEFAULT_SEEDS);
+        suite.insert("seeds".to_owned(), Value::Integer((seeds / divisor).max(1)));
+        resolve_scenario(&mut suite);
+        let cases = suite["cases"].as_array_mut().expect("cases");
+        cases.retain(&is_selected);
+        for case in cases {
+            resolve_scenario(case.as_table_mut().expect("a case"));
+        }
+        let copy = folder.path().join(Path::new(&path).file_name().expect("a file"));
+        std::fs::write(copy, toml::to_string(&suite).unwrap()).unwrap();
+    }
+    let output = swarm(&[folder.path().to_str().unwrap()]);
     println!("{}", output.text());
     assert_eq!(output.code, 0, "{}", output.text());
+    output.text()
+}
+
+#[test]
+fn protocols_hold_under_random_faults() {
+    run_cases(|case| !expects_violation(case), quick_or_long(5, 1));
+}
+
+#[test]
+fn injected_bugs_are_detected() {
+    // A case stops at the first seed that detects its bug, so fewer seeds would save nothing.
+    let report = run_cases(expects_violation, 1);
 
     // Each check of each scenario and template is violated by some case. Only a bug in the simulator itself can violate
     // the exempt ones, so other tests feed them forged records.
     let exempt = ["messages", "accounted-for", "flows"];
-    let report = output.text();
     let templates = templates().iter().map(|template| ("templates", Document::from_json(template.json).unwrap()));
     for (suite, document) in builtins().map(|name| (name, builtin(name).expect(name))).chain(templates) {
         let section = report.split("\n\n").find(|section| section.contains(&format!(" ({suite})\n"))).expect(suite);
@@ -51,9 +93,8 @@ fn protocols_hold_and_injected_bugs_are_detected() {
 fn every_suite_has_a_passing_and_a_violating_case() {
     for (name, suite) in suites() {
         let cases = suite["cases"].as_array().expect("cases");
-        let expects_violation = |case: &&Value| case.get("breaks").is_some();
-        assert!(cases.iter().any(|case| expects_violation(&case)), "{name} has no case with an injected bug");
-        assert!(cases.iter().any(|case| !expects_violation(&case)), "{name} has no passing case");
+        assert!(cases.iter().any(expects_violation), "{name} has no case with an injected bug");
+        assert!(cases.iter().any(|case| !expects_violation(case)), "{name} has no passing case");
     }
 }
 

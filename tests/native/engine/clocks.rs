@@ -10,6 +10,7 @@ use faultline::trace::causal_graph::CausalGraph;
 use faultline::trace::clocks::{Clocks, Timestamp, is_event};
 use faultline::trace::space_time::past;
 
+use crate::shared::length::sample;
 use crate::shared::sim::{scenario, secs, simulate};
 
 /// An event of the example. Sends and receives carry their message's number.
@@ -95,7 +96,7 @@ fn run_with_faults(name: &str, seed: u64) -> Vec<Record> {
 
 #[test]
 fn vector_clocks_characterize_happens_before_in_every_scenario() {
-    for name in builtins() {
+    for name in sample(builtins(), 4, 5) {
         let records = run_with_faults(name, 5);
         let mut clocks = Clocks::default();
         let stamps: Vec<Timestamp> = records.iter().map(|record| clocks.observe(record)).collect();

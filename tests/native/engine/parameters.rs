@@ -6,6 +6,7 @@ use faultline::scenario::{Document, SimAction, builtins, parameter_range};
 use faultline::sim::{Field, FieldKind, RngStream, Time, Value};
 use faultline::timeline::{Cursor, Timeline};
 
+use crate::shared::length::sample;
 use crate::shared::sim::{choose, scenario, seeded_rng};
 
 /// The number of changes and the interval between them.
@@ -60,7 +61,7 @@ fn random_change(document: &Document, timeline: &Timeline, rng: &mut RngStream) 
 
 #[test]
 fn random_parameter_changes_make_progress_and_replay() {
-    for name in builtins() {
+    for name in sample(builtins(), 1, 3) {
         let document = scenario(name);
         let mut rng = seeded_rng(7);
         let mut timeline = Timeline::new(document.clone(), 1, Vec::new()).unwrap();

@@ -10,6 +10,7 @@ use faultline::sim::{
 };
 use faultline::timeline::{Cursor, Moment, TimedAction, Timeline};
 
+use crate::shared::length::sample;
 use crate::shared::sim::{cursor_at, kill, scenario, seeded_rng};
 
 const SEEDS: u64 = 50;
@@ -125,7 +126,7 @@ fn open(moment: &Moment) -> Timeline {
 
 #[test]
 fn two_runs_have_the_same_records() {
-    for seed in 0..SEEDS {
+    for seed in sample(0..SEEDS, 1, 5) {
         let records = || {
             let mut run = Run::new(scenario("chat"), seed).unwrap();
             let mut records: Vec<Record> = Vec::new();
@@ -144,7 +145,7 @@ fn two_runs_have_the_same_records() {
 
 #[test]
 fn step_size_does_not_affect_the_run() {
-    for seed in 0..SEEDS {
+    for seed in sample(0..SEEDS, 2, 5) {
         let mut rng = seeded_rng(seed);
         let moment = random_moment(seed, &mut rng);
         let mut direct = open(&moment);
@@ -176,7 +177,7 @@ fn step_size_does_not_affect_the_run() {
 
 #[test]
 fn seeking_back_and_forth_reaches_the_same_states() {
-    for seed in 0..SEEDS {
+    for seed in sample(0..SEEDS, 3, 5) {
         let mut rng = seeded_rng(seed);
         let moment = random_moment(seed, &mut rng);
         assert_seeks_are_repeatable(&moment, &mut rng);
@@ -250,7 +251,7 @@ fn preemption_and_cancellation_replay_identically() {
 
 #[test]
 fn every_step_back_undoes_one_step() {
-    for seed in 0..SEEDS / 5 {
+    for seed in sample(0..SEEDS / 5, 5, 5) {
         let mut rng = seeded_rng(seed);
         let moment = random_moment(seed, &mut rng);
         let mut timeline = open(&moment);
@@ -344,7 +345,7 @@ fn assert_snapshots_resume(
 
 #[test]
 fn snapshot_resumes_identically_under_random_actions() {
-    for seed in 0..SEEDS {
+    for seed in sample(0..SEEDS, 4, 5) {
         let mut rng = seeded_rng(seed);
         let document = if seed.is_multiple_of(2) { scenario("chat") } else { chat_with_faults() };
         assert_snapshots_resume(document, seed, 40, || (rng.below(2) == 0).then(|| random_action(&mut rng)));

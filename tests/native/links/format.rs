@@ -11,6 +11,7 @@ use faultline::scenario::{Document, SimAction, Tree, builtin, builtins, schema};
 use faultline::sim::{Dist, MAX_DURATION, Micros, Time, Value};
 use faultline::timeline::{Cursor, MAX_ACTIONS, Moment, TimedAction, Timeline};
 
+use crate::shared::length::{quick_or_long, sample};
 use crate::shared::sim::{scenario, seeded_rng};
 
 /// Fixture documents, independent of the built-in scenarios.
@@ -407,7 +408,8 @@ fn a_link_with_a_wrong_character_never_opens_a_different_run() {
     for link in checksummed_links() {
         let opened = read(&link).unwrap();
         for index in 0..link.len() {
-            for character in (0..128).map(char::from).chain(['é', '\u{202e}', '～']) {
+            let characters = (0..128).map(char::from).chain(['é', '\u{202e}', '～']);
+            for character in sample(characters, index % 8 + 1, 8) {
                 let mut changed = link.clone();
                 changed.replace_range(index..=index, character.encode_utf8(&mut [0; 4]));
                 // A character that was trimmed or unchanged gives the same run.
@@ -546,7 +548,7 @@ fn mutated_links_open_or_give_a_short_error() {
     let characters: Vec<char> = ('\0'..'\u{7f}').chain("._~-.~.~%#é\u{202e}".chars()).collect();
     let mut rng = seeded_rng(2_026);
     let mut opened = 0;
-    for _ in 0..100_000 {
+    for _ in 0..quick_or_long(10_000, 100_000) {
         let mut link: Vec<char> = seeds[rng.below(seeds.len() as u64) as usize].chars().collect();
         for _ in 0..=rng.below(4) {
             let index = rng.below(link.len() as u64 + 1) as usize;

@@ -12,10 +12,9 @@ use faultline::player::Player;
 use faultline::scenario::{Document, builtin, builtins, is_invisible, recording, schema};
 use faultline::sim::RngStream;
 
+use crate::shared::length::quick_or_long;
 use crate::shared::sim::seeded_rng;
 
-/// The default number of inputs.
-const DEFAULT_INPUTS: u64 = 10_000;
 /// The maximum CPU time per input, in milliseconds.
 const MAX_MILLIS: u128 = 100;
 /// One in this many inputs that open is also played briefly.
@@ -313,7 +312,8 @@ fn fuzz_range(first: u64, count: u64) -> (u64, u128) {
 
 #[test]
 fn malformed_input_is_handled_quickly_without_panicking() {
-    let count = std::env::var("FUZZ").map_or(DEFAULT_INPUTS, |count| count.parse().expect("a number of inputs"));
+    let default_count: u64 = quick_or_long(3_000, 10_000);
+    let count = std::env::var("FUZZ").map_or(default_count, |count| count.parse().expect("a number of inputs"));
     let threads = thread::available_parallelism().map_or(1, usize::from) as u64;
     let per_thread = count.div_ceil(threads);
     let results: Vec<_> =

@@ -11,6 +11,7 @@ use faultline::timeline::Timeline;
 use proptest::prelude::*;
 
 use super::design::{document, edit, insert, separate_digest, web_service};
+use crate::shared::length::quick_or_long;
 use crate::shared::player::{kill, node, seek};
 
 fn at(second: u64) -> Time {
@@ -172,7 +173,7 @@ fn any_action() -> impl Strategy<Value = Action> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 24, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: quick_or_long(6, 24), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn an_edited_schedule_gives_the_same_run_and_marks_as_a_replay(actions in prop::collection::vec(any_action(), 14)) {

@@ -7,6 +7,7 @@ use faultline::scenario::{SimAction, builtin};
 use faultline::sim::{Time, Value};
 use faultline::timeline::{Counterexample, Cursor, FaultSearch, Moment, TimedAction, Timeline};
 
+use crate::shared::length::sample;
 use crate::shared::player::open;
 use crate::shared::sim::{initial_moment, kill, parse_document};
 
@@ -124,7 +125,7 @@ fn a_search_injects_no_fault_into_a_load_generator() {
         let generators =
             start.document.groups.iter().filter(|group| ["generator", "kv-client"].contains(&&*group.kind));
         let prefixes: Vec<_> = generators.map(|group| group.prefix.as_ref().unwrap_or(&group.name)).collect();
-        for seed in 1..=3 {
+        for seed in sample(1..=3, 1, 3) {
             let faults = run_search(&Moment { seed, ..start.clone() }).map_or(Vec::new(), |failure| failure.faults);
             for fault in faults.iter().map(|fault| fault.act.describe()) {
                 assert!(!prefixes.iter().any(|prefix| fault.contains(&format!(" {prefix}-"))), "{fault}");

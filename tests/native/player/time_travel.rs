@@ -11,6 +11,7 @@ use faultline::sim::{RngStream, Time};
 use faultline::timeline::{MAX_BRANCHES, Mark, MarkKind, Timeline};
 use faultline::trace::describe_record;
 
+use crate::shared::length::sample;
 use crate::shared::player::kill;
 use crate::shared::sim::{choose, seeded_rng};
 
@@ -90,7 +91,7 @@ fn random_action(player: &Player, rng: &mut RngStream) -> Option<Action> {
 
 #[test]
 fn random_user_actions_match_a_direct_run_in_every_scenario() {
-    for (seed, name) in (0..).zip(builtins()) {
+    for (seed, name) in sample((0..).zip(builtins()), 2, 3) {
         let mut rng = seeded_rng(seed);
         let mut player = open(&format!("1.{name}"));
         for round in 1..=60 {

@@ -9,6 +9,7 @@ use faultline::player::{Action, Player, TextSpan, parse_markup, translatable_tex
 use faultline::scenario::{builtin, builtins};
 use faultline::sim::Time;
 
+use crate::shared::length::sample;
 use crate::shared::sim::scenario;
 
 const CHINESE_DIR: &str = "static/lang/zh-Hans";
@@ -52,10 +53,11 @@ fn every_interface_entry_is_still_in_the_source() {
         .flat_map(list_files)
         .chain(["build.rs".into(), "static/course.toml".into(), "static/glossary.toml".into()]);
     let texts: Vec<String> = sources.filter_map(|path| fs::read_to_string(path).ok()).collect();
-    let source: String = texts.iter().map(|text| letters(text)).collect();
-    // Most entries are whole string literals, which saves a search of the whole source.
-    let literals: BTreeSet<String> = texts.iter().flat_map(|text| text.split('"')).map(letters).collect();
-    let is_in_source = |key: &str| literals.contains(key) || source.contains(key);
+    // Most entries are a whole string literal or a whole line, which saves a search of the whole source.
+    let parts: Vec<String> = texts.iter().flat_map(|text| text.split(['"', '\n'])).map(letters).collect();
+    let source = parts.concat();
+    let parts: BTreeSet<String> = parts.into_iter().collect();
+    let is_in_source = |key: &str| parts.contains(key) || source.contains(key);
     let catalogs = list_files(CHINESE_DIR).into_iter().filter(|path| path.parent() == Some(Path::new(CHINESE_DIR)));
     let stale: Vec<String> =
         catalogs.flat_map(|path| catalog(path).into_keys()).filter(|key| !is_in_source(&letters(key))).collect();
@@ -70,7 +72,7 @@ fn a_translation_changes_no_run_and_no_link() {
         while player.advance_seek() {}
         (player.timeline().run().digest(), player.link(&player.moment(), &player.display_state()).0.fragment)
     };
-    for name in builtins() {
+    for name in sample(builtins(), 3, 3) {
         faultline::i18n::set_catalog(None);
         let english = run(name);
         faultline::i18n::set_catalog(Some(|text| {

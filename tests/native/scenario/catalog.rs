@@ -12,6 +12,7 @@ use faultline::scenario::{Document, Run, builtins};
 use faultline::sim::{Micros, Time, Value};
 use toml::{Table, Value as Toml};
 
+use crate::shared::length::sample;
 use crate::shared::sim::{load_scenario, parse_document};
 use crate::shared::{binary, golden};
 
@@ -199,7 +200,7 @@ fn run_walkthrough(name: &str, walkthrough: &Table) -> Run {
 
 #[test]
 fn walkthroughs_violate_only_the_expected_properties() {
-    for name in WITH_WALKTHROUGH {
+    for name in sample(WITH_WALKTHROUGH, 1, 3) {
         let walkthroughs = load_walkthroughs(name);
         for walkthrough in
             list(&walkthroughs, "walks").iter().map(|walkthrough| walkthrough.as_table().expect("a walkthrough"))

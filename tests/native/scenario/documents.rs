@@ -476,7 +476,7 @@ fn mutated_json_trees_never_panic() {
     let mut rng = seeded_rng(11);
     let mut pick = |count: usize| rng.below(count as u64) as usize;
     let (mut valid_count, mut invalid_count) = (0, 0);
-    let cases = quick_or_long(4_000, 20_000);
+    let cases = quick_or_long(1_000, 20_000);
     for _ in 0..cases {
         let mut tree = valid.clone();
         for _ in 0..=pick(3) {

@@ -6,6 +6,7 @@ use faultline::scenario::{Document, SimAction};
 use faultline::sim::Value;
 
 use crate::shared::binary::run_with_stdin;
+use crate::shared::length::quick_or_long;
 use crate::shared::player::{kill, open_document, play_step, seek};
 use crate::shared::sim::{parse_document, secs};
 
@@ -153,9 +154,11 @@ fn a_fix_applies_from_the_start_and_watching_the_solution_earns_nothing() {
 
 #[test]
 fn the_check_reports_a_step_that_is_untrue() {
+    let blind = quick_or_long("0", "40");
     let check = |from: &str, to: &str, problem: &str| {
         assert!(LESSON.contains(from), "{from}");
-        let report = run_with_stdin(&["lesson", "-", "--runs", "3"], &LESSON.replace(from, to)).text();
+        let report =
+            run_with_stdin(&["lesson", "-", "--runs", "3", "--blind", blind], &LESSON.replace(from, to)).text();
         assert!(report.contains(problem), "{report}");
     };
     check("Predict", "Guess", "problems: 0");

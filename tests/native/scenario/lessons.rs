@@ -6,7 +6,7 @@ use faultline::scenario::{Document, LessonStep, builtins};
 use faultline::sim::{Micros, Time, Value};
 
 use crate::shared::binary::faultline;
-use crate::shared::length::quick_or_long;
+use crate::shared::length::{quick_or_long, sample};
 use crate::shared::player::{open_document, play_step};
 use crate::shared::sim::{choose, load_scenario, seeded_rng};
 
@@ -25,7 +25,7 @@ fn open_lesson(document: &Document) -> Player {
 fn every_lesson_passes_the_authors_check() {
     let check = |name: &str| {
         let file = format!("static/scenarios/{name}.toml");
-        let [runs, blind] = quick_or_long(["6", "0"], ["12", "40"]);
+        let [runs, blind] = quick_or_long(["1", "0"], ["12", "40"]);
         let report = faultline(&["lesson", &file, "--strict", "--runs", runs, "--blind", blind]).text();
         (!report.trim_end().ends_with("problems: 0")).then_some(report)
     };
@@ -56,7 +56,7 @@ fn visit(player: &mut Player, index: usize, frame_seconds: f64) -> Visit {
 #[test]
 fn a_step_is_the_same_from_a_fresh_start_and_in_a_shuffled_order() {
     let mut rng = seeded_rng(41);
-    for name in builtins() {
+    for name in sample(builtins(), 4, 17) {
         let document = load_scenario(name);
         let mut returning = open_lesson(&document);
         let mut left: Vec<usize> = (0..steps(&document).len()).collect();
@@ -70,7 +70,7 @@ fn a_step_is_the_same_from_a_fresh_start_and_in_a_shuffled_order() {
 
 #[test]
 fn autoplay_reaches_the_end_of_a_lesson() {
-    for name in builtins().step_by(quick_or_long(10, 1)) {
+    for name in sample(builtins(), 9, 25) {
         let document = load_scenario(name);
         let mut player = open_lesson(&document);
         player.dispatch(Action::Lecture(true));

@@ -34,7 +34,7 @@ fn every_kind_can_be_added_to_any_scenario() {
     for (index, name) in builtins().enumerate() {
         let document = scenario(name);
         // Each scenario gets a different sample of the kinds.
-        let stride = quick_or_long(9, 3);
+        let stride = quick_or_long(25, 3);
         for kind in KINDS.iter().skip(index % stride).step_by(stride) {
             let mut run = Run::new(document.clone(), 1).unwrap();
             let mut records = Vec::new();

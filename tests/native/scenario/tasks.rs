@@ -5,6 +5,7 @@ use faultline::player::{Action, Player, Severity, step_parameters};
 use faultline::scenario::{Document, LessonStep};
 use faultline::sim::Time;
 
+use crate::shared::length::quick_or_long;
 use crate::shared::player::open_document;
 use crate::shared::sim::task_lesson;
 
@@ -48,20 +49,20 @@ fn incomplete_tasks(player: &Player) -> Vec<String> {
 }
 
 /// Autoplays the whole lesson and returns the problems found.
-fn autoplay(document: &Document, speedup: f64) -> Vec<String> {
+fn autoplay(document: &Document, speedup: f64, max_frames: usize) -> Vec<String> {
     let mut player = open_document(document.clone());
     let speed = player.speed() * speedup;
     player.dispatch(Action::Speed(speed));
     player.dispatch(Action::Lecture(true));
     let mut failures = Vec::new();
     let mut frames = 0;
-    while player.is_autoplaying() && frames < MAX_LESSON_FRAMES {
+    while player.is_autoplaying() && frames < max_frames {
         player.frame(FRAME);
         collect_warnings(&mut player, &mut failures);
         frames += 1;
     }
     if player.is_autoplaying() {
-        failures.push(format!("autoplay does not end within {MAX_LESSON_FRAMES} frames"));
+        failures.push(format!("autoplay does not end within {max_frames} frames"));
     }
     failures.extend(incomplete_tasks(&player).into_iter().map(|task| format!("{task} is not completed")));
     failures
@@ -70,7 +71,7 @@ fn autoplay(document: &Document, speedup: f64) -> Vec<String> {
 #[test]
 fn autoplay_completes_every_task_at_any_playback_speed() {
     for speedup in [1.0, FAST_SPEED] {
-        assert_eq!(autoplay(&task_lesson(), speedup), [""; 0]);
+        assert_eq!(autoplay(&task_lesson(), speedup, MAX_LESSON_FRAMES), [""; 0]);
     }
 }
 
@@ -79,7 +80,7 @@ fn a_task_stays_open_without_its_action() {
     let mut document = task_lesson();
     let steps = document.lesson.iter_mut().flat_map(|lesson| &mut lesson.steps);
     steps.flat_map(|step| &mut step.tasks).for_each(|task| task.show.clear());
-    let failures = autoplay(&document, FAST_SPEED);
+    let failures = autoplay(&document, FAST_SPEED, MAX_LESSON_FRAMES / quick_or_long(10, 1));
     let has_failure = |text: &str| failures.iter().any(|failure| failure.contains(text));
     assert!(has_failure("step 2, task 1, “Kill a {sender}” is not completed"), "{failures:#?}");
     assert!(!has_failure("step 1"), "tasks that need no action still complete: {failures:#?}");

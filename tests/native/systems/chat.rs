@@ -6,6 +6,7 @@ use std::rc::Rc;
 use faultline::model::{CHECKS, Check, Event, Message, Record, RecordKind, Settings, Violation, World, find_kind};
 use faultline::sim::{Command, Dist, LinkProfile, Micros, NodeId, RecordId, RngStream, Status, Template, Time, Value};
 
+use crate::shared::length::sample;
 use crate::shared::sim::seeded_rng;
 
 /// The kind and size of each group.
@@ -221,7 +222,7 @@ fn assert_world_recovers(world: World, seed: u64, label: &str, fault: &Command, 
 
 #[test]
 fn recovers_from_a_crash_of_any_node() {
-    for seed in 0..6 {
+    for seed in sample(0..6, 1, 3) {
         for node in all_nodes(&busy_chat(0, link_profile())) {
             let kill = |lose_disk| Command::Kill { node, lose_disk };
             assert_recovers(seed, link_profile(), "crash", &kill(false), None);
@@ -235,7 +236,7 @@ fn recovers_from_a_crash_of_any_node() {
 
 #[test]
 fn recovers_from_a_pause_or_slowdown_of_any_node() {
-    for seed in 0..6 {
+    for seed in sample(0..6, 2, 3) {
         for node in all_nodes(&busy_chat(0, link_profile())) {
             assert_recovers(seed, link_profile(), "pause", &Command::Pause { node }, Some(&Command::Resume { node }));
             let slow = |permille| Command::Slow { node, permille };
@@ -250,7 +251,7 @@ fn recovers_from_a_cut_of_any_link() {
     let world = busy_chat(0, link_profile());
     let links: Vec<(NodeId, NodeId)> =
         world.nodes().flat_map(|(a, node)| node.links.iter().map(move |link| (a, link.to))).collect();
-    for seed in 0..3 {
+    for seed in sample(0..3, 3, 3) {
         for (a, b) in &links {
             let (a, b) = (*a, *b);
             for both in [true, false].into_iter().skip(usize::from(a > b)) {

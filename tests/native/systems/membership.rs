@@ -193,7 +193,8 @@ fn per_member_message_load_is_independent_of_group_size() {
 
 /// Dissemination time is logarithmic in the group size (section 4.1): each doubling adds about the same time.
 #[test]
-fn updates_disseminate_in_logarithmic_time() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_updates_disseminate_in_logarithmic_time() {
     let periods = |count: u32| {
         let config = "period = \"1s\", suspicion = \"none\", phase = \"together\", indirect = 0";
         let kill = scheduled_action("5s", "{ kill = { node = \"m-1\" } }");

@@ -4,6 +4,8 @@ use toml::{Table, Value};
 
 use super::harness::{assert_near, number, parse_toml, run, set_config};
 
+use crate::shared::length::sample;
+
 #[test]
 fn availability_matches_formulas_for_independent_and_correlated_failures() {
     let availability = |quorum: u32, together: bool| {
@@ -21,11 +23,15 @@ fn availability_matches_formulas_for_independent_and_correlated_failures() {
     };
     // On average, a replica fails after 15 s and is repaired in 5 s. Availability is MTTF / (MTTF + MTTR).
     let a = 15.0 / 20.0_f64;
-    assert_near("one of three", availability(1, false), 1.0 - (1.0 - a).powi(3), 0.01);
-    assert_near("two of three", availability(2, false), 3.0 * a * a - 2.0 * a.powi(3), 0.03);
-    assert_near("all three", availability(3, false), a.powi(3), 0.04);
-    for quorum in [1, 3] {
-        assert_near(&format!("{quorum} of three that fail together"), availability(quorum, true), a, 0.04);
+    let cases = [
+        ("one of three", 1, false, 1.0 - (1.0 - a).powi(3), 0.01),
+        ("two of three", 2, false, 3.0 * a * a - 2.0 * a.powi(3), 0.03),
+        ("all three", 3, false, a.powi(3), 0.04),
+        ("one of three that fail together", 1, true, a, 0.04),
+        ("all three that fail together", 3, true, a, 0.04),
+    ];
+    for (name, quorum, together, expected, tolerance) in sample(cases, 2, 3) {
+        assert_near(name, availability(quorum, together), expected, tolerance);
     }
 }
 

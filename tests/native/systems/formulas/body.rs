@@ -6,6 +6,8 @@ use toml::{Table, Value};
 
 use super::harness::{Samples, assert_near, edited_scenario, links, number, run, set_count};
 
+use crate::shared::length::sample;
+
 /// Returns the unscaled mean of the second half of a metric's samples.
 fn steady_state_mean(samples: &Samples, name: &str) -> f64 {
     let values = samples.values(name);
@@ -56,11 +58,12 @@ fn urea_settles_where_clearance_equals_production() {
     // "reserve" is the extra clearance available on demand, as a fraction of the normal clearance.
     let reserve = |fraction: f64| [("reserve", Setting::Number(fraction))];
     let kidneys = |count: i64| move |table: &mut Table| set_count(table, "kidneys", count);
-    for (name, count, fraction, clearance) in [
+    let cases = [
         ("two kidneys", 2, 0.4, 2.0 * clearance(1.0)),
         ("one", 1, 0.4, clearance(1.4)),
         ("one without reserve", 1, 0.0, clearance(1.0)),
-    ] {
+    ];
+    for (name, count, fraction, clearance) in sample(cases, 2, 3) {
         let samples = run("the-body", 10_800, &reserve(fraction), kidneys(count));
         // The liver produces 136 mg of urea per minute.
         let expected = 136.0 / clearance * 1e3;

@@ -10,6 +10,8 @@ use super::harness::{
     Samples, assert_near, erlang_b, number, run_into_sink, set_config, set_count, zero_delay_scenario,
 };
 
+use crate::shared::length::sample;
+
 /// The number of channel holds and their total duration in seconds.
 #[derive(Default)]
 struct ChannelUsage {
@@ -53,7 +55,7 @@ fn guard_channel_model(channels: u32, guard: u32, new: f64, handovers: f64) -> (
 #[test]
 fn guard_channel_blocking_matches_hong_and_rappaport() {
     assert_near("no guard channels gives Erlang B", guard_channel_model(5, 0, 1.0, 2.0).0, erlang_b(5, 3.0), 1e-9);
-    for guard in [0, 2] {
+    for guard in sample([0, 2], 2, 2) {
         // "guard" is the number of guard channels per tower, which only handovers may use.
         let settings = [("guard", number(guard)), ("rate", number(0.012)), ("speed", number(20.0))];
         let document = zero_delay_scenario("cellular", &settings, |table| {

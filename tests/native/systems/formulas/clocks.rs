@@ -12,6 +12,8 @@ use super::harness::{
     assert_near, edited_scenario, links, parse_toml, run, schedule, set_config, set_count, set_link_delays,
 };
 
+use crate::shared::length::sample;
+
 #[test]
 fn snapshot_costs_one_marker_per_directed_channel_and_four_hops() {
     for branches in [2, 3, 4, 7] {
@@ -159,7 +161,7 @@ fn minimum_delay_filter_reduces_clock_error() {
     let (mean, steps) = (15_000.0_f64, 200_000);
     let survives = |t: f64| ((1.0 + t) * (-t).exp()).powi(8);
     let min: f64 = (0..steps).map(|step| survives((f64::from(step) + 0.5) * 1e-4) * 1e-4).sum();
-    for (filter, expected) in [("last", mean / 2.0), ("least-delay", mean * min / 4.0)] {
+    for (filter, expected) in sample([("last", mean / 2.0), ("least-delay", mean * min / 4.0)], 2, 2) {
         let settings =
             [("drift", Setting::Number(0.0)), ("filter", Setting::text(filter)), ("poll", Setting::text("2s"))];
         let errors = clock_errors(

@@ -8,9 +8,11 @@ use super::harness::{
     Samples, assert_near, run, run_into_sink, scenario_without_events, schedule, set_config, set_count,
 };
 
+use crate::shared::length::sample;
+
 #[test]
 fn ring_election_averages_n_times_harmonic_n_messages() {
-    for n in [3_u32, 7, 10] {
+    for n in sample([3_u32, 7, 10], 2, 3) {
         let orders = 1_000;
         let message_counts: Vec<f64> = (1..=orders)
             .map(|shuffle| {

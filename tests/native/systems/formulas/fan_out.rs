@@ -5,9 +5,11 @@ use toml::Table;
 
 use super::harness::{Samples, assert_near, constant, group, links, number, run};
 
+use crate::shared::length::sample;
+
 #[test]
 fn fan_out_slow_fraction_matches_the_tail_formula() {
-    for fanout in [1, 10, 40] {
+    for fanout in sample([1, 10, 40], 2, 3) {
         let samples = run("latency", 600, &[("fanout", number(fanout))], |_| ());
         // "sojourn" is the response time, in μs. A leaf takes about 100 ms, but 1 s or more for 1% of requests.
         let slow = samples.fraction_above("sojourn", 800_000);

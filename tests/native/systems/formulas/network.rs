@@ -6,6 +6,8 @@ use faultline::scenario::Document;
 
 use super::harness::{Samples, edited_scenario, group, parse_toml, run_into_sink, schedule};
 
+use crate::shared::length::sample;
+
 /// A client and a server connected by a router. The server's link is lossy and takes 50 ms each way.
 fn lossy_path(loss: f64) -> Rc<Document> {
     let text = format!(
@@ -32,7 +34,7 @@ links = [
 fn tcp_throughput_follows_the_mathis_formula() {
     // Mathis, Semke, Mahdavi and Ott, The Macroscopic Behavior of the TCP Congestion Avoidance Algorithm,
     // CCR 27(3), 1997: if every segment is acknowledged, throughput is √(3 / 2p) segments per round trip.
-    for loss in [0.001, 0.002, 0.005, 0.01] {
+    for loss in sample([0.001, 0.002, 0.005, 0.01], 4, 4) {
         // The client starts at 2 s, which leaves 1198 s. A round trip takes 0.1 s.
         let actual = run_into_sink::<Samples>(lossy_path(loss), 1, 1_200.0).count("delivered") / 1_198.0 * 0.1;
         let expected = (1.5 / loss).sqrt();

@@ -4,6 +4,8 @@ use faultline::sim::Value as Setting;
 
 use super::harness::{Samples, assert_near, mean, run_into_sink, scenario_without_events, schedule};
 
+use crate::shared::length::sample;
+
 /// Runs a built-in scenario whose only scheduled event is `action` at time `at`.
 fn run_with_action(name: &str, seed: u64, seconds: u64, settings: &[(&str, &str)], at: &str, action: &str) -> Samples {
     let value = |text: &str| text.parse().map_or_else(|_| Setting::text(text), Setting::Number);
@@ -64,7 +66,7 @@ fn requests_exposed_to_a_bad_release_match_the_formula() {
         4.0 * ((rate * reaction_time + (rate * 0.5).powi(2) / 12.0) / 30.0).sqrt() + 0.5
     };
     // The canary is 1 of 9 servers, beside the 8 old ones. Blue-green sends all traffic to the new version.
-    for min_requests in [20.0, 60.0] {
+    for min_requests in sample([20.0, 60.0], 1, 2) {
         for (strategy, fraction) in [("canary", 1.0 / 9.0), ("blue-green", 1.0)] {
             let expected = min_requests + fraction * rate * reaction_time;
             let actual = exposed_requests(strategy, &min_requests.to_string());
@@ -94,7 +96,8 @@ fn diagnose(tools: &str, seeds: u64, sampling_rate: &str) -> (Vec<f64>, Vec<f64>
 }
 
 #[test]
-fn services_inspected_depends_on_available_telemetry() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_services_inspected_depends_on_available_telemetry() {
     // Without telemetry, the search is equally likely to end at each of 12 services: mean (n + 1) / 2, variance
     // (n² − 1) / 12. An inspection takes 5 s, plus a 40 ms round trip.
     let (times, inspections) = diagnose("nothing", 60, "0.2");
@@ -109,7 +112,8 @@ fn services_inspected_depends_on_available_telemetry() {
 }
 
 #[test]
-fn diagnosis_with_tracing_waits_for_the_first_sampled_failure() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_diagnosis_with_tracing_waits_for_the_first_sampled_failure() {
     let (dense, inspections) = diagnose("traces", 60, "1");
     assert_near("inspections with traces", mean(&inspections), 1.0, 0.05);
     // The alert fires after 3 failures, so a trace already exists and one inspection is enough.

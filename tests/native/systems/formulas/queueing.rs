@@ -49,7 +49,8 @@ fn splitting_a_service_costs_a_hop_and_pooled_capacity() {
 }
 
 #[test]
-fn noisy_neighbor_slowdown_matches_processor_sharing() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_noisy_neighbor_slowdown_matches_processor_sharing() {
     let samples = run("cloud", 3_000, &[("neighbour", number(40))], |table| {
         // The formula does not model timeouts, so no request may time out.
         for group in ["people", "fronts", "neighbour"] {
