@@ -7,6 +7,7 @@ use faultline::scenario::SimAction;
 use serde_json::json;
 
 use crate::binary::CommandResult;
+use crate::length::sample;
 use crate::project::Project;
 
 const CHALLENGE_3C: &str = "-w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition";
@@ -63,7 +64,7 @@ fn a_failure_is_shrunk_explained_and_replayed_by_its_link() {
 
 #[test]
 fn a_broadcast_without_retries_fails_challenge_3c() {
-    for on_new in [SEND_TO_ALL, FLOOD, "gossip(node.peers, [...seen])"] {
+    for on_new in sample([SEND_TO_ALL, FLOOD, "gossip(node.peers, [...seen])"], 1, 3) {
         let mut start = link::read(link_of(&Project::new(broadcast(on_new)).test(CHALLENGE_3C))).unwrap().moment;
         let fails = |seed: &u64| {
             start.seed = *seed;

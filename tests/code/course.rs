@@ -1,6 +1,6 @@
 //! The exercises: each starter fails, each solution passes, and each typical mistake is caught.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -13,7 +13,7 @@ use faultline::timeline::{FaultSearch, Timeline};
 use serde::Deserialize;
 
 use crate::binary::faultline;
-use crate::length::quick_or_long;
+use crate::length::{quick_or_long, sample};
 
 const SOLUTIONS: &str = "tests/code/course";
 /// What fits in the editor without wrapping.
@@ -55,7 +55,9 @@ fn read(path: impl AsRef<Path>) -> String {
 }
 
 fn files_in(folder: &str) -> impl Iterator<Item = PathBuf> + use<> {
-    fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path())
+    let mut paths: Vec<PathBuf> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    paths.into_iter()
 }
 
 fn exercises() -> impl Iterator<Item = (String, Document)> {
@@ -143,29 +145,25 @@ fn every_text_is_translated_with_the_same_code() {
     }
 }
 
-#[test]
-fn starter_code_fails_early_in_the_first_run() {
-    for (name, document) in exercises() {
-        let mut run = first_run(document.clone(), starter(&document));
-        run.run_until(STARTER_FAILS_BY, &mut ());
-        let kind = run.violations().first().map(|violation| violation.kind.name().to_owned());
-        assert_eq!(kind, Some(mistakes(&name).starter), "{name}");
-    }
-}
-
 /// Links name an exercise instead of carrying it, so its run must not change.
 #[test]
-fn the_first_runs_keep_their_digests() {
-    let released = ["write-log", "write-raft", "write-transactions"].map(|name| {
-        let link = link::read(&format!("1~{name}.r~1.end")).unwrap();
-        (format!("{name}-1"), Document::clone(&link.moment.document))
-    });
-    let lines = exercises().chain(released).map(|(name, document)| {
+fn starter_code_fails_early_in_the_first_run_which_keeps_its_digest() {
+    let run_starter = |document: Document| {
         let mut run = first_run(document.clone(), starter(&document));
         run.run_until(STARTER_FAILS_BY, &mut ());
-        format!("{name} {:016x}\n", run.digest())
-    });
-    let mut lines: Vec<String> = lines.collect();
+        run
+    };
+    let mut lines = Vec::new();
+    for (name, document) in exercises() {
+        let run = run_starter(document);
+        let kind = run.violations().first().map(|violation| violation.kind.name().to_owned());
+        assert_eq!(kind, Some(mistakes(&name).starter), "{name}");
+        lines.push(format!("{name} {:016x}\n", run.digest()));
+    }
+    for name in ["write-log", "write-raft", "write-transactions"] {
+        let released = link::read(&format!("1~{name}.r~1.end")).unwrap().moment.document;
+        lines.push(format!("{name}-1 {:016x}\n", run_starter(Document::clone(&released)).digest()));
+    }
     lines.sort();
     assert_eq!(lines.concat(), read("tests/golden/exercises.txt"));
 }
@@ -182,11 +180,14 @@ fn the_reference_survives_the_scripted_faults_of_the_first_run() {
 
 #[test]
 fn every_solution_passes() {
-    for (name, _) in exercises() {
-        for path in files_in(&solutions(&name)).filter(|path| !path.ends_with("mistakes.toml")) {
+    for (index, (name, _)) in exercises().enumerate() {
+        let paths: Vec<PathBuf> = files_in(&solutions(&name)).filter(|path| !path.ends_with("mistakes.toml")).collect();
+        // The stages of Raft share their solutions, and each stage takes another one.
+        let parts = if name.starts_with("write-raft") { paths.len() } else { 1 };
+        for path in sample(paths, index % parts + 1, parts) {
             let command = ["test", "--json", "--scenario", &name, "--js", path.to_str().unwrap()];
             let sweep: &[&str] = if name == "write-raft" { &["--runs", "1000"] } else { &[] };
-            let result = faultline(&[&command[..], quick_or_long(&["--runs", "2"][..], sweep)].concat());
+            let result = faultline(&[&command[..], quick_or_long(&["--runs", "1"][..], sweep)].concat());
             assert_eq!(result.json()["verdict"], "holds", "{}: {}", path.display(), result.text());
         }
     }
@@ -206,9 +207,11 @@ fn violation_on(document: &Rc<Document>, seed: u64) -> Option<&'static str> {
     search.counterexample().map(|found| found.broken.kind.name())
 }
 
+/// `make test` runs only the first mistake of each kind of violation.
 #[test]
 fn every_mistake_is_caught_on_a_seed_of_its_exercise() {
     let mut unexpected = Vec::new();
+    let mut seen_kinds = BTreeSet::new();
     for (name, document) in exercises() {
         let seeds = document.seed..document.seed + u64::from(document.exercise.as_ref().unwrap().seeds);
         let mistakes = mistakes(&name).mistakes;
@@ -217,7 +220,12 @@ fn every_mistake_is_caught_on_a_seed_of_its_exercise() {
             assert!(seeds.contains(&mistake.seed), "{name}: {}", mistake.name);
             let solution =
                 read(format!("{}/{}", solutions(&name), mistake.solution.as_deref().unwrap_or("reference.js")));
-            let found = violation_on(&with_code(document.clone(), mistake.apply(&solution)), mistake.seed);
+            let source = mistake.apply(&solution);
+            let is_new_kind = seen_kinds.insert(mistake.violation.clone());
+            if !quick_or_long(is_new_kind, true) {
+                continue;
+            }
+            let found = violation_on(&with_code(document.clone(), source), mistake.seed);
             if found != Some(&mistake.violation) {
                 unexpected.push(format!("{name}: {}: {found:?}", mistake.name));
             }

@@ -50,7 +50,8 @@ fn each_stage_that_passes_earns_its_share() {
 }
 
 #[test]
-fn aimed_faults_do_not_depend_on_the_size_of_a_batch_and_are_all_repaired() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_aimed_faults_do_not_depend_on_the_size_of_a_batch_and_are_all_repaired() {
     let mut document = builtin("write-raft").unwrap();
     document.code.as_mut().unwrap().files.insert("main.js".to_owned(), REFERENCE.replace(FIGURE_8.0, FIGURE_8.1));
     let until = document.nemesis.as_ref().unwrap().until;
