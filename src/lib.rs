@@ -47,6 +47,9 @@ mod compat;
 #[doc(hidden)]
 pub mod editor;
 mod js;
+#[cfg(test)]
+#[path = "../tests/shared/length.rs"]
+mod length;
 #[doc(hidden)]
 pub mod link;
 #[doc(hidden)]

@@ -1,6 +1,7 @@
 //! Tests that incremental checking gives the same results as checking the whole history.
 
 use super::*;
+use crate::length::quick_or_long;
 use crate::sim::{RngPurpose, RngStream};
 
 const KEYS: usize = 3;
@@ -61,7 +62,8 @@ fn record_of(number: u64, event: Event) -> Record {
 fn incremental_check_matches_full_check_at_every_step() {
     let world = World::new(1, Vec::new());
     let (mut violated, mut total, mut skipped) = (0, 0, 0);
-    for seed in 0..400 {
+    let seeds = quick_or_long(100, 400);
+    for seed in 0..seeds {
         let mut rng = RngStream::new(seed, RngPurpose::Faults);
         let (model, initial) = ([Model::Kv, Model::Counter][seed as usize % 2], (seed % 4 < 2).then_some(7));
         let mut incremental = LinearizabilityCheck::new("one-copy", "", (model, initial), Micros::secs(1), None);
@@ -87,7 +89,8 @@ fn incremental_check_matches_full_check_at_every_step() {
         }
         violated += violations.0.len();
     }
-    assert!((100..300).contains(&violated), "both verdicts are common: {violated} of 400 are violated");
+    let common = seeds / 4..seeds * 3 / 4;
+    assert!(common.contains(&(violated as u64)), "both verdicts are common: {violated} of {seeds} are violated");
     assert!(skipped > total * 3 / 4, "{skipped} of {total} events were not rechecked");
 }
 

@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 
 use crate::editor::PALETTE;
+use crate::length::quick_or_long;
 use crate::model::Record;
 use crate::scenario::{Run, Sink};
 use crate::sim::{NodeId, RecordKind, Time};
@@ -428,7 +429,7 @@ const PIECES: [&str; 40] = [
 ];
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(3_000))]
+    #![proptest_config(ProptestConfig::with_cases(quick_or_long(300, 3_000)))]
 
     #[test]
     fn any_text_gives_a_runnable_design_or_an_error_within_it(pieces in prop::collection::vec(0..PIECES.len(), 0..30)) {

@@ -29,10 +29,10 @@ macro_rules! property_tests {
 
 property_tests! {
     databases::one_primary_remains_and_only_asynchronous_writes_are_lost: 60, 2_000;
-    requests::every_design_recovers_from_every_fault: 60, 3_000;
-    requests::without_faults_nothing_fails_and_each_job_takes_effect_once: 60, 3_000;
+    requests::every_design_recovers_from_every_fault: 15, 3_000;
+    requests::without_faults_nothing_fails_and_each_job_takes_effect_once: 15, 3_000;
     requests::every_request_ends_once_and_every_error_has_its_reason: 80, 4_000;
-    settings::a_change_before_the_load_equals_the_same_value_from_the_start: 150, 10_000;
+    settings::a_change_before_the_load_equals_the_same_value_from_the_start: 30, 10_000;
     settings::a_setting_that_gets_a_warning_has_no_effect: 25, 2_000;
     settings::a_well_formed_design_has_no_idle_component: 200, 5_000;
 }

@@ -6,6 +6,7 @@ use serde_json::{Value as Json, json};
 
 use crate::common::request::Message as Request;
 use crate::editor::palette::PALETTE;
+use crate::length::sample;
 use crate::model::{Message, Record, RecordKind, find_kind};
 use crate::scenario::{SimAction, Sink};
 use crate::sim::{Digest, Field, Time};
@@ -71,7 +72,7 @@ fn every_setting_takes_effect_when_it_changes_under_load() {
         let fields = kind.fields().iter().filter(|field| !candidates(kind.component, field).is_empty());
         fields.map(|field| (kind.component, field.name))
     };
-    let mut unproven: BTreeSet<_> = kinds.flat_map(changeable).collect();
+    let mut unproven: BTreeSet<_> = sample(kinds.flat_map(changeable), 1, 5).collect();
     // An announcement matters only to a balancer that is still waiting for it.
     unproven.remove(&("server", "announce"));
     let change_at = Time(2_500_000);

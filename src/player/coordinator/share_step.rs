@@ -120,7 +120,9 @@ mod tests {
 
     #[test]
     fn a_shared_result_plays_the_same_story_from_before_the_action() {
-        for (name, step) in [("chat", 1), ("two-phase-commit", 1), ("cache", 3), ("raft", 1)] {
+        for (name, step) in
+            crate::length::sample([("chat", 1), ("two-phase-commit", 1), ("cache", 3), ("raft", 1)], 2, 4)
+        {
             let (player, captions) = finished(name, step);
             let mut friend = open(&fragment(player.share_result().expect("a result")), false);
             assert!(friend.playing() && guide(&friend).is_some_and(|model| model.result.is_none()), "{name}");

@@ -179,7 +179,8 @@ fn errors_include_the_line() {
 }
 
 #[test]
-fn a_long_history_is_drawn_in_part_and_checked_in_full() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_a_long_history_is_drawn_in_part_and_checked_in_full() {
     let mut text = String::new();
     for number in 0..20_000u64 {
         for kind in ["invoke", "ok"] {

@@ -115,7 +115,8 @@ fn old_windows_are_merged_into_summaries() {
 }
 
 #[test]
-fn summaries_stay_bounded_for_a_year() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_summaries_stay_bounded_for_a_year() {
     let mut metrics = Metrics::default();
     for hour in 0..24 * 365u64 {
         metrics.observe(&sample_record(hour));

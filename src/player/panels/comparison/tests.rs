@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use crate::length::sample;
 use crate::player::queries::outcome::Outcome;
 use crate::player::{Action, AnimationSpec, CompareAction, compare_metrics};
 use crate::scenario::{Document, SimAction};
@@ -102,7 +103,7 @@ fn the_time_to_recover_is_the_length_of_the_outage() {
 
 #[test]
 fn a_healthy_design_has_no_incident_at_any_rate() {
-    for rate in [0.5, 3.0, 30.0, 100.0] {
+    for rate in sample([0.5, 3.0, 30.0, 100.0], 1, 2) {
         for seed in 1..=2 {
             let player = compare(&format!("seed = {seed}{SHOP}"), &[("clients.rate", Value::Number(rate))], 60);
             assert_eq!(values(&player, "Time to recover"), None, "{rate}/s, seed {seed}");

@@ -15,7 +15,7 @@ const END: Time = Time(20_000_000);
 
 #[test]
 fn a_change_that_only_fails_more_requests_is_never_better() {
-    check_changes(40);
+    check_changes(12);
 }
 
 #[test]

@@ -297,7 +297,8 @@ fn mismatches(config: &GossipConfig, table: &[Row]) -> Vec<String> {
 }
 
 #[test]
-fn results_match_tables_1_to_3_of_the_paper() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_results_match_tables_1_to_3_of_the_paper() {
     let counter = config(SpreadMode::Push, StopRule::Counter, 1);
     assert_eq!(mismatches(&counter, &TABLE_1), Vec::<String>::new());
     let blind = GossipConfig { feedback: false, ..config(SpreadMode::Push, StopRule::Coin, 1) };

@@ -1,5 +1,6 @@
 //! How well layouts and labels use canvases of the sizes that lessons and embeds have.
 
+use crate::length::sample;
 use crate::model::MessageRole;
 use crate::scenario::builtins;
 use crate::scene::{Item, Outline};
@@ -63,7 +64,7 @@ fn coverage(canvas: &Canvas, (width, height): (f32, f32)) -> (f32, f32) {
 #[test]
 fn every_scenario_fills_every_canvas_without_collisions() {
     let mut problems = Vec::new();
-    for name in builtins() {
+    for name in sample(builtins(), 1, 4) {
         let mut canvas = Canvas::open(name);
         for millis in [0, 10_000] {
             canvas.seek(millis);

@@ -1,5 +1,6 @@
 //! Plots over time, at high load and after seeks.
 
+use crate::length::sample;
 use crate::model::RecordKind;
 use crate::sim::Micros;
 
@@ -15,7 +16,7 @@ fn band_labels(link: &str) -> Vec<String> {
 
 #[test]
 fn plots_cover_their_axis_and_do_not_depend_on_the_way_to_a_time() {
-    for name in builtins() {
+    for name in sample(builtins(), 2, 4) {
         let mut player = open_at(name, 40);
         let first = plots(&player);
         for panel in &first {

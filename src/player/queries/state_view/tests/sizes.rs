@@ -1,5 +1,6 @@
 //! Every panel at the sizes that a lesson step gives it.
 
+use crate::length::sample;
 use crate::scene::{Item, Outline, Point};
 
 use super::*;
@@ -79,7 +80,7 @@ fn problems(panel: &Panel, size: (f32, f32)) -> Vec<String> {
 #[test]
 fn every_panel_shows_its_idea_alone_on_a_desktop_and_a_phone() {
     let mut found = Vec::new();
-    for name in builtins() {
+    for name in sample(builtins(), 3, 4) {
         let mut player = open_at(name, 5);
         let healthy = player.state_view();
         let last = player.timeline().run().world.nodes().last().unwrap().1.name.to_string();
@@ -98,7 +99,7 @@ fn every_panel_shows_its_idea_alone_on_a_desktop_and_a_phone() {
 
 #[test]
 fn any_two_panels_are_both_drawn() {
-    for name in builtins() {
+    for name in sample(builtins(), 1, 4) {
         let panels = open_at(name, 5).state_view();
         for (index, second) in panels.iter().enumerate() {
             for (first, (width, height)) in panels[..index].iter().flat_map(|first| [(first, DESKTOP), (first, PHONE)])
@@ -112,7 +113,7 @@ fn any_two_panels_are_both_drawn() {
 
 #[test]
 fn the_latency_plot_stays_in_a_low_view_and_when_a_node_is_selected() {
-    for name in builtins() {
+    for name in sample(builtins(), 2, 4) {
         let player = open_at(name, 5);
         let selected = player.timeline().run().world.nodes().last().map(|(id, _)| Target::Node(id));
         let panels = panels(player.timeline(), selected);

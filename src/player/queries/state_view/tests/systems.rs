@@ -1,5 +1,6 @@
 //! Panels and badges that once hid their idea or said something false.
 
+use crate::length::sample;
 use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Shape, badge_of, owner_hue};
 use crate::scenario::SimAction;
 use crate::scene::Item;
@@ -195,7 +196,7 @@ fn caches_have_the_same_colors_on_the_canvas_and_the_ring() {
 #[test]
 fn no_panel_or_badge_shows_an_internal_number_or_key() {
     let mut found = Vec::new();
-    for name in builtins() {
+    for name in sample(builtins(), 4, 4) {
         let mut player = open_at(name, 4);
         let nodes: Vec<String> = player.timeline().run().world.nodes().map(|(_, node)| node.name.to_string()).collect();
         // IDs jump after a restart without the disk.
