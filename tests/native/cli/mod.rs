@@ -4,6 +4,7 @@ mod check_history;
 mod commands;
 mod compare;
 mod cost;
+mod development;
 mod film;
 mod filmstrip;
 mod hunt;

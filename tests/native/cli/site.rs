@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
-use faultline::scenario::{SHELVES, builtin, builtins, builtins_by_category};
+use faultline::scenario::{builtin, builtins, builtins_by_category};
 use faultline::scene::svg::Escaped;
 
 /// The generated files, shared by the tests because generating them runs every scenario. `make test` has generated
@@ -152,7 +152,9 @@ fn order_lists_each_scenario_once_with_concepts_first() {
         names
     };
     assert_eq!(sorted(order.clone()), sorted(builtins().collect()));
-    let fundamentals = SHELVES.iter().find(|(category, _)| *category == "Fundamentals").expect("the fundamentals").1;
+    let fundamentals = builtins_by_category().filter(|(category, _)| *category == "Fundamentals");
+    let fundamentals: Vec<&str> = fundamentals.map(|(_, name)| name).collect();
+    assert!(!fundamentals.is_empty());
     assert_eq!(&order[..fundamentals.len()], fundamentals);
 }
 

@@ -8,7 +8,7 @@ use faultline::ProblemKind::{
 use faultline::model::{CHECKS, KINDS};
 use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{
-    Condition, Document, FaultKind, Problem, Property, SHELVES, SimAction, Tree, builtin, builtins, manual,
+    Condition, Document, FaultKind, Problem, Property, SimAction, Tree, builtin, builtins, builtins_by_category, manual,
 };
 use faultline::sim::Dist;
 use proptest::prelude::*;
@@ -36,7 +36,7 @@ fn every_built_in_document_is_valid() {
     }
     assert_eq!(builtins().count(), count);
     assert!(count > 0);
-    let mut categorized: Vec<&str> = SHELVES.iter().flat_map(|(_, names)| names.iter().copied()).collect();
+    let mut categorized: Vec<&str> = builtins_by_category().map(|(_, name)| name).collect();
     let mut all: Vec<&str> = builtins().collect();
     categorized.sort_unstable();
     all.sort_unstable();
