@@ -60,6 +60,12 @@ fn a_crash_after_a_flood_of_logs_shows_the_start_of_its_stack_trace() {
 }
 
 #[test]
+fn a_stack_trace_that_arrives_slowly_after_the_exit_is_shown_whole() {
+    let project = shell("(for n in $(seq 12); do echo \"frame $n\"; sleep 0.1; done) >&2 & exit 2");
+    project.run(&format!("{ONE_ECHO} --bin node.sh")).expect(1, &["it crashed", "n0: frame 12"]);
+}
+
+#[test]
 fn a_program_that_cannot_start_is_invalid_input_and_replaces_no_file() {
     let project = shell("")
         .with("run.html", "kept")

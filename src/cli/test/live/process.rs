@@ -20,8 +20,10 @@ const STOPPED_READING: ViolationKind = ViolationKind::new("stopped-reading");
 
 /// How long input may stay unread. It is just under the clients' timeout, whose failure would hide the cause.
 const READ_TIMEOUT: Duration = Duration::from_millis(4_500);
-/// How long to wait for the last output of a process that has exited, if its children keep its streams open.
+/// How long to wait for more output of a process that has exited, if its children keep its streams open.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
+/// The limit on that wait while logs keep arriving. On a busy machine, a stack trace can be far behind a flood of them.
+const MAX_DRAIN_TIME: Duration = Duration::from_secs(3);
 
 pub struct Process {
     /// It is dropped before `input`, so a process never sees the end of its input.
@@ -38,6 +40,7 @@ pub struct Process {
     /// How long it has run, without pauses. The other times are values of this.
     age: Duration,
     last_read_at: Duration,
+    last_logs_at: Duration,
     exited_at: Option<Duration>,
 }
 
@@ -61,6 +64,7 @@ impl Process {
             held: None,
             age: Duration::ZERO,
             last_read_at: Duration::ZERO,
+            last_logs_at: Duration::ZERO,
             exited_at: None,
         })
     }
@@ -102,7 +106,10 @@ impl Process {
                 self.early_input.take().unwrap_or_default().lines().for_each(|line| self.input.write_line(line));
                 (text.len(), ProcessOutput::Stdout(text))
             }
-            Content::Logs(text) => (text.len(), ProcessOutput::Stderr(text)),
+            Content::Logs(text) => {
+                self.last_logs_at = self.age;
+                (text.len(), ProcessOutput::Stderr(text))
+            }
             Content::TooLong(line) => {
                 let text =
                     format!("it wrote {MAX_LINE_MB} MB without a newline.{}", quote("The line began", Some(&line)));
@@ -135,7 +142,9 @@ impl Process {
         }
         let last_read = || quote("The last line that it read was", self.input.last_read());
         let (kind, text) = if let Some(status) = status {
-            if self.open_streams > 0 && self.age < *self.exited_at.get_or_insert(self.age) + DRAIN_TIMEOUT {
+            let exited_at = *self.exited_at.get_or_insert(self.age);
+            let drained_at = (exited_at.max(self.last_logs_at) + DRAIN_TIMEOUT).min(exited_at + MAX_DRAIN_TIME);
+            if self.open_streams > 0 && self.age < drained_at {
                 return Ok(());
             }
             let when = if is_initialized { "" } else { " before it answered init" };
