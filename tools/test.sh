@@ -1,63 +1,90 @@
 #!/bin/sh
 # Runs every check and test; `test.sh long` also runs the long sweeps. A failing step does not stop the later ones.
 # The last line totals all steps. A step that fails without a failing test (a lint, a build) counts as one failure.
+#
+# Compilers mostly use one core, so the wasm is built beside the native steps, and the lints run beside the browser tests.
 set -u
 cd "$(dirname "$0")/.."
-log=$(mktemp)
-trap 'rm -f "$log" "$log".*' EXIT
-trap 'kill 0' INT
-passed=0 failed=0 broken=''
 target=${CARGO_TARGET_DIR:-$PWD/target}
+logs=$target/test-logs
+rm -rf "$logs" && mkdir -p "$logs"
+trap 'kill 0' INT
+started=$(date +%s)
 
 [ "${1:-}" = long ] && export FAULTLINE_LONG=1
-# Incremental compilation makes a first build a third slower, and CI never builds twice.
-[ -d "$target/debug" ] || export CARGO_INCREMENTAL=0
+# Incremental compilation makes a first build slower, and CI never builds twice. Elsewhere it stays on, because changing it
+# would make the next `cargo test` start over.
+[ -n "${CI:-}" ] && export CARGO_INCREMENTAL=0
+# The bundle and the tests share one binary, and the posters that it draws.
+export FAULTLINE=$target/debug/faultline FAULTLINE_SITE_FROM=$target/test-site
 
+# step NAME COMMAND...: runs the command, shows its output apart from the native tests that pass, and keeps all of it in
+# $logs. The last line of NAME.result is the CPU time, as `times` prints it.
 step() {
     name=$1; shift
-    t=$(date +%s)
     printf '\n== %s\n' "$name"
-    # Keep the exit status of the command, not of tee.
-    { "$@" 2>&1 </dev/null; echo $? >"$log.status"; } | tee "$log"
-    status=$(cat "$log.status")
-    # cargo prints "test result: ok. 12 passed; 0 failed; ..."; Node prints "# pass 5" and "# fail 0", or ℹ for #.
-    counts=$(awk '
-        /^test result:/ { for (i = 2; i <= NF; i++) { if ($i ~ /^passed/) p += $(i-1); if ($i ~ /^failed/) f += $(i-1) } }
-        /^(#|ℹ) pass [0-9]+$/ { p += $3 }  /^(#|ℹ) fail [0-9]+$/ { f += $3 }
-        END { print p + 0, f + 0 }' "$log")
-    p=${counts% *} f=${counts#* }
-    [ "$f" = 0 ] && [ "$status" != 0 ] && f=1
-    passed=$((passed + p)) failed=$((failed + f))
-    [ "$status" = 0 ] || broken="$broken, $name"
-    printf -- '-- %s: %s (%d s)\n' "$name" "$([ "$status" = 0 ] && echo ok || echo FAILED)" $(($(date +%s) - t))
+    (
+        start=$(date +%s)
+        "$@" 2>&1 </dev/null
+        { echo "$? $(($(date +%s) - start))"; times; } >"$logs/$name.result"
+    ) | tee "$logs/$name.log" | grep --line-buffered -v '^test .* \.\.\. \(ok\|ignored\)'
+    read -r status seconds <"$logs/$name.result"
+    printf -- '-- %s: %s (%d s)\n' "$name" "$([ "$status" = 0 ] && echo ok || echo FAILED)" "$seconds"
 }
 
-# The posters come from the binary that the tests use. `cargo run` would compile the crate again, because dev-dependencies
-# enable more features of shared crates.
-release() {
-    rm -rf "$target/test-site"
-    "$target/debug/faultline" site "$target/test-site" &&
-        FAULTLINE_SITE_FROM=$target/test-site make --no-print-directory build
+# The test harness prints each test's time only if it may use unstable options. Setting the variable for Cargo instead
+# would rebuild the dependencies that read it.
+timed() {
+    cargo_options=$1; shift
+    # shellcheck disable=SC2086
+    CARGO_TERM_QUIET=false cargo test --no-fail-fast $cargo_options \
+        --config 'target."cfg(unix)".runner = ["env", "RUSTC_BOOTSTRAP=1"]' -- -Zunstable-options --report-time "$@"
 }
-release_result() { wait; cat "$log.release"; return "$(cat "$log.release-status")"; }
 
-# These tests are short, so compiling without optimization saves more than it costs. The runner rejects cargo's --quiet.
-wasm_tests() {
-    CARGO_PROFILE_DEV_OPT_LEVEL=0 CARGO_TERM_QUIET=false cargo test --target wasm32-unknown-unknown --test digests --test memory
+# Optimizing a second copy of the library would take far longer than the short unit tests do.
+UNIT='--lib --config profile.dev.package.faultline.opt-level=0'
+[ -n "${FAULTLINE_LONG:-}" ] && UNIT=--lib
+INTEGRATION='--test=* --examples'
+# These are Trunk's options, so the bundle and the wasm tests share one compiled library.
+WASM='--target wasm32-unknown-unknown --profile wasm-release --features site'
+set -f
+
+site() { rm -rf "$FAULTLINE_SITE_FROM" && "$FAULTLINE" site "$FAULTLINE_SITE_FROM"; }
+# The runner rejects Cargo's --quiet.
+wasm_tests() { CARGO_TERM_QUIET=false cargo test --no-fail-fast "$@"; }
+
+wasm_steps() {
+    step 'wasm build' cargo build $WASM
+    step 'wasm tests' wasm_tests $WASM --test digests --test numbers
+    until [ -e "$logs/site.result" ]; do sleep 1; done
+    step 'bundle' make --no-print-directory build
 }
 
 step 'set-up' sh tools/setup.sh wasm bindgen wasm-opt xz browser npm hugo parallel trunk js-tools
-step 'native build' cargo test --quiet --no-run
-# The release build mostly uses one core, so it runs beside the next steps.
-{ release >"$log.release" 2>&1 </dev/null; echo $? >"$log.release-status"; } &
-step 'lints' make --no-print-directory check
-step 'wasm tests in Node' wasm_tests
-step 'native tests' cargo test --quiet --no-fail-fast
-[ "${1:-}" = long ] && step 'slow native tests' cargo test --quiet --no-fail-fast --lib --test native ::slow_ -- --ignored
-step 'release build' release_result
-step 'browser tests' node --test --test-concurrency=2 --test-reporter=spec tests/browser/*.test.mjs
+wasm_steps >"$logs/wasm.out" &
+step 'native build' cargo test --no-run $INTEGRATION
+step 'site' site
+step 'integration tests' timed "$INTEGRATION"
+step 'unit build' cargo test --no-run $UNIT
+step 'unit tests' timed "$UNIT"
+step 'doc tests' cargo test --doc
+if [ -n "${FAULTLINE_LONG:-}" ]; then
+    step 'slow native tests' timed '--lib --test native --test code' --ignored ::slow_
+    # It needs every scenario compiled in, and so another copy of the library.
+    step 'wasm memory test' wasm_tests --target wasm32-unknown-unknown --config profile.dev.opt-level=0 --test memory
+fi
+wait
+cat "$logs/wasm.out"
 
-echo
-[ -z "$broken" ] || echo "failed: ${broken#, }"
-echo "$passed passed, $failed failed"
-[ -z "$broken" ]
+# These run real processes against the wall clock, so nothing is compiled beside them.
+needs='needs_node::'
+[ -n "$(sh tools/setup.sh where parallel)" ] && needs="$needs needs_parallel::"
+step 'tests that need other programs' timed '--test native --test code' --ignored $needs
+
+step 'lints' nice make --no-print-directory check >"$logs/lints.out" &
+set +f
+step 'browser tests' node --test --test-concurrency=2 --test-reporter=spec tests/browser/*.test.mjs
+wait
+cat "$logs/lints.out"
+
+node tools/test-summary.mjs "$logs" $(($(date +%s) - started))
