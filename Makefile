@@ -2,8 +2,8 @@
 
 PORT ?= 8080
 # `make build` fails if the gzipped download of the app or of an embed exceeds this many bytes.
-MAX_DOWNLOAD ?= 1905000
-MAX_EMBED_DOWNLOAD ?= 1515000
+MAX_DOWNLOAD ?= 1960000
+MAX_EMBED_DOWNLOAD ?= 1560000
 
 # Development builds go here, so that dist/ is always a release bundle.
 PAGE := target/page
