@@ -100,11 +100,18 @@ fuzz:
 
 # These have no counterpart in benches/engine.rs.
 BROWSER_ONLY := painting comparing coding guided loading embeds
+WASM_BENCH := CARGO_TERM_QUIET=false cargo test --bench engine --target wasm32-unknown-unknown
 bench:
 ifeq ($(filter $(BROWSER_ONLY),$(ONLY)),)
 	@$(SETUP) wasm bindgen
 	cargo bench --bench engine -- $(ONLY)
-	RUSTFLAGS= cargo test --profile bench --bench engine --target wasm32-unknown-unknown -- $(ONLY) --nocapture
+endif
+ifeq ($(filter outages $(BROWSER_ONLY),$(ONLY)),)
+	RUSTFLAGS= $(WASM_BENCH) --profile bench -- $(ONLY) --skip outages --nocapture
+endif
+# Outages are timed with the library that visitors download.
+ifeq ($(filter-out outages,$(ONLY)),)
+	$(WASM_BENCH) --profile wasm-release --features site -- outages --nocapture
 endif
 ifeq ($(ONLY),)
 	cargo bench --bench memory
