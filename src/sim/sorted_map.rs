@@ -15,13 +15,16 @@ const CHUNK_LEN: usize = 64;
 /// one vector, which clones and iterates several times faster than a `BTreeMap`, and takes far less code per type. A
 /// large map is a tree with two levels, so that an operation costs about the same at any size that a run reaches.
 #[derive(Clone)]
-pub struct SortedMap<K, V> {
-    /// The entries with the highest keys. It is empty only if the map is.
-    last: Vec<(K, V)>,
-    earlier: Option<Box<Chunks<(K, V)>>>,
+pub struct SortedMap<K, V>(Storage<(K, V)>);
+
+/// It has the size of a `Vec`, which keeps the messages that contain a map small.
+#[derive(Clone)]
+enum Storage<T> {
+    Small(Vec<T>),
+    Large(Box<Chunks<T>>),
 }
 
-/// The chunks before a map's last one. There is at least one, and none is empty.
+/// At least two chunks, of which none is empty.
 #[derive(Clone)]
 struct Chunks<T> {
     chunks: Vec<Vec<T>>,
@@ -29,7 +32,7 @@ struct Chunks<T> {
     len: usize,
 }
 
-/// The position of an entry. The last chunk's number is the count of the earlier ones.
+/// The position of an entry.
 #[derive(Clone, Copy)]
 struct Position {
     chunk: usize,
@@ -44,21 +47,21 @@ impl<K, V> Default for SortedMap<K, V> {
 
 impl<K, V> SortedMap<K, V> {
     pub const fn new() -> SortedMap<K, V> {
-        SortedMap { last: Vec::new(), earlier: None }
+        SortedMap(Storage::Small(Vec::new()))
     }
     pub fn len(&self) -> usize {
-        self.last.len() + self.earlier.as_ref().map_or(0, |earlier| earlier.len)
+        match &self.0 {
+            Storage::Small(entries) => entries.len(),
+            Storage::Large(large) => large.len,
+        }
     }
     /// Returns the size of the entries in bytes, excluding data that they point to.
     pub fn bytes(&self) -> usize {
-        let mut capacity = self.last.capacity();
-        for chunk in self.earlier_chunks() {
-            capacity += chunk.capacity();
-        }
-        capacity * size_of::<(K, V)>() + size_of_val(self.earlier_chunks())
+        let capacity: usize = self.chunks().iter().map(Vec::capacity).sum();
+        capacity * size_of::<(K, V)>() + size_of_val(&self.chunks()[1..])
     }
     pub fn is_empty(&self) -> bool {
-        self.last.is_empty()
+        self.len() == 0
     }
     /// Iterates in key order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> + Clone {
@@ -85,13 +88,11 @@ impl<K, V> SortedMap<K, V> {
         &self,
         before: F,
     ) -> impl Iterator<Item = &(K, V)> + Clone + use<'_, K, V, F> {
-        let chunks = self.earlier_chunks();
-        let chunk = chunks.partition_point(|chunk| before(&chunk[chunk.len() - 1].0));
-        let first = self.chunk(chunk);
-        let front = first[first.partition_point(|(key, _)| before(key))..].iter();
-        match chunks.get(chunk + 1..) {
-            Some(middle) => Entries { front, middle: middle.iter(), back: self.last.iter() },
-            None => Entries { front, middle: [].iter(), back: [].iter() },
+        let Position { chunk, index } = self.partition_point(before);
+        Entries {
+            front: self.chunks()[chunk][index..].iter(),
+            middle: self.chunks()[chunk + 1..].iter(),
+            back: [].iter(),
         }
     }
     /// The values, in the order of their keys.
@@ -100,13 +101,13 @@ impl<K, V> SortedMap<K, V> {
     }
     /// Returns the key with this many lower ones, skipping whole chunks.
     pub(crate) fn nth_key(&self, mut rank: usize) -> Option<&K> {
-        for chunk in self.earlier_chunks() {
+        for chunk in self.chunks() {
             if let Some((key, _)) = chunk.get(rank) {
                 return Some(key);
             }
             rank -= chunk.len();
         }
-        self.last.get(rank).map(|(key, _)| key)
+        None
     }
     /// Removes the entry with the lowest key.
     pub(crate) fn pop_first(&mut self) -> Option<(K, V)> {
@@ -117,67 +118,78 @@ impl<K, V> SortedMap<K, V> {
     }
     /// Removes the entry with the highest key.
     pub(crate) fn pop_last(&mut self) -> Option<(K, V)> {
-        let index = self.last.len().checked_sub(1)?;
-        Some(self.remove_at(Position { chunk: self.earlier_chunks().len(), index }))
+        let chunk = self.chunks().len() - 1;
+        let index = self.chunks()[chunk].len().checked_sub(1)?;
+        Some(self.remove_at(Position { chunk, index }))
     }
     pub fn clear(&mut self) {
-        self.last.clear();
-        self.earlier = None;
+        match &mut self.0 {
+            Storage::Small(entries) => entries.clear(),
+            Storage::Large(_) => *self = SortedMap::new(),
+        }
     }
     /// Keeps only the entries for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
-        let last_chunk = self.earlier_chunks().len();
-        for number in 0..=last_chunk {
-            let chunk = self.chunk_mut(number);
-            work::count(chunk.len());
+        work::count(self.len());
+        for chunk in self.chunks_mut() {
             chunk.retain_mut(|(key, value)| keep(key, value));
         }
-        if let Some(earlier) = &mut self.earlier {
-            earlier.len = earlier.chunks.iter().map(Vec::len).sum();
-            for number in (0..=last_chunk).rev() {
-                self.release_spare_memory(number);
+        if let Storage::Large(large) = &mut self.0 {
+            large.len = large.chunks.iter().map(Vec::len).sum();
+            for chunk in (0..large.chunks.len()).rev() {
+                self.release_spare_memory(chunk);
             }
         }
     }
 
-    fn earlier_chunks(&self) -> &[Vec<(K, V)>] {
-        self.earlier.as_ref().map_or(&[], |earlier| &earlier.chunks)
+    /// Returns the chunks. An empty map has one.
+    fn chunks(&self) -> &[Vec<(K, V)>] {
+        match &self.0 {
+            Storage::Small(entries) => std::slice::from_ref(entries),
+            Storage::Large(large) => &large.chunks,
+        }
     }
 
-    fn chunk(&self, number: usize) -> &[(K, V)] {
-        self.earlier_chunks().get(number).unwrap_or(&self.last)
-    }
-
-    fn chunk_mut(&mut self, number: usize) -> &mut Vec<(K, V)> {
-        match &mut self.earlier {
-            Some(earlier) if number < earlier.chunks.len() => &mut earlier.chunks[number],
-            _ => &mut self.last,
+    fn chunks_mut(&mut self) -> &mut [Vec<(K, V)>] {
+        match &mut self.0 {
+            Storage::Small(entries) => std::slice::from_mut(entries),
+            Storage::Large(large) => &mut large.chunks,
         }
     }
 
     fn entries(&self) -> Entries<std::slice::Iter<'_, Vec<(K, V)>>> {
-        Entries { front: [].iter(), middle: self.earlier_chunks().iter(), back: self.last.iter() }
+        let chunks = self.chunks();
+        Entries { front: chunks[0].iter(), middle: chunks[1..].iter(), back: [].iter() }
     }
 
     fn entries_mut(&mut self) -> Entries<std::slice::IterMut<'_, Vec<(K, V)>>> {
-        let middle = self.earlier.as_mut().map(|earlier| earlier.chunks.iter_mut()).unwrap_or_default();
-        Entries { front: Default::default(), middle, back: self.last.iter_mut() }
+        let (first, middle) = self.chunks_mut().split_at_mut(1);
+        Entries { front: first[0].iter_mut(), middle: middle.iter_mut(), back: Default::default() }
     }
 
     fn value_at(&mut self, Position { chunk, index }: Position) -> &mut V {
-        &mut self.chunk_mut(chunk)[index].1
+        &mut self.chunks_mut()[chunk][index].1
+    }
+
+    /// Returns the position of the first key for which `before` is false, or else the end of the last chunk.
+    fn partition_point(&self, before: impl Fn(&K) -> bool) -> Position {
+        let chunk = match &self.0 {
+            Storage::Small(_) => 0,
+            Storage::Large(large) => large.chunk_of(&|(key, _)| before(key)),
+        };
+        Position { chunk, index: self.chunks()[chunk].partition_point(|(key, _)| before(key)) }
     }
 
     /// Inserts an entry at its insertion point, and returns where it is afterwards.
     fn insert_at(&mut self, mut position: Position, entry: (K, V)) -> Position {
-        if self.chunk(position.chunk).len() == CHUNK_LEN {
+        if self.chunks()[position.chunk].len() == CHUNK_LEN {
             position = self.split(position);
         }
-        let chunk = self.chunk_mut(position.chunk);
+        let chunk = &mut self.chunks_mut()[position.chunk];
         work::count(chunk.len() - position.index);
         chunk.insert(position.index, entry);
-        if let Some(earlier) = &mut self.earlier {
-            earlier.len += usize::from(position.chunk < earlier.chunks.len());
+        if let Storage::Large(large) = &mut self.0 {
+            large.len += 1;
         }
         position
     }
@@ -186,24 +198,25 @@ impl<K, V> SortedMap<K, V> {
     #[cold]
     fn split(&mut self, Position { chunk, index }: Position) -> Position {
         const HALF: usize = CHUNK_LEN / 2;
-        let full = self.chunk_mut(chunk);
-        let upper = full.split_off(HALF);
-        let mut lower = std::mem::replace(full, upper);
+        let lower = &mut self.chunks_mut()[chunk];
+        let upper = lower.split_off(HALF);
         lower.shrink_to_fit();
-        let earlier = self.earlier.get_or_insert_with(|| Box::new(Chunks { chunks: Vec::new(), len: 0 }));
-        if chunk == earlier.chunks.len() {
-            earlier.len += HALF;
+        match &mut self.0 {
+            Storage::Small(lower) => {
+                let chunks = vec![std::mem::take(lower), upper];
+                self.0 = Storage::Large(Box::new(Chunks { chunks, len: CHUNK_LEN }));
+            }
+            Storage::Large(large) => large.chunks.insert(chunk + 1, upper),
         }
-        earlier.chunks.insert(chunk, lower);
         if index < HALF { Position { chunk, index } } else { Position { chunk: chunk + 1, index: index - HALF } }
     }
 
     fn remove_at(&mut self, position: Position) -> (K, V) {
-        let chunk = self.chunk_mut(position.chunk);
+        let chunk = &mut self.chunks_mut()[position.chunk];
         work::count(chunk.len() - position.index);
         let entry = chunk.remove(position.index);
-        if let Some(earlier) = &mut self.earlier {
-            earlier.len -= usize::from(position.chunk < earlier.chunks.len());
+        if let Storage::Large(large) = &mut self.0 {
+            large.len -= 1;
             self.release_spare_memory(position.chunk);
         }
         entry
@@ -212,22 +225,15 @@ impl<K, V> SortedMap<K, V> {
     /// Removes a chunk of a large map if it is empty, and shrinks it if a few lasting entries hold on to its memory.
     fn release_spare_memory(&mut self, number: usize) {
         const MAX_CAPACITY_PER_ENTRY: usize = 8;
-        let chunk = self.chunk_mut(number);
-        if !chunk.is_empty() {
-            if chunk.capacity() > chunk.len() * MAX_CAPACITY_PER_ENTRY {
-                chunk.shrink_to_fit();
-            }
-            return;
+        let Storage::Large(large) = &mut self.0 else { return };
+        let chunk = &mut large.chunks[number];
+        if chunk.is_empty() {
+            large.chunks.remove(number);
+        } else if chunk.capacity() > chunk.len() * MAX_CAPACITY_PER_ENTRY {
+            chunk.shrink_to_fit();
         }
-        let Some(earlier) = &mut self.earlier else { return };
-        if number < earlier.chunks.len() {
-            earlier.chunks.remove(number);
-        } else {
-            self.last = earlier.chunks.remove(earlier.chunks.len() - 1);
-            earlier.len -= self.last.len();
-        }
-        if earlier.chunks.is_empty() {
-            self.earlier = None;
+        if let [only] = &mut large.chunks[..] {
+            self.0 = Storage::Small(std::mem::take(only));
         }
     }
 }
@@ -238,13 +244,10 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let chunk = match &self.earlier {
-            Some(earlier) => earlier.chunk_of(&|(other, _)| other.borrow() < key),
-            None => 0,
-        };
-        match self.chunk(chunk).binary_search_by(|(other, _)| other.borrow().cmp(key)) {
-            Ok(index) => Ok(Position { chunk, index }),
-            Err(index) => Err(Position { chunk, index }),
+        let position = self.partition_point(|other| other.borrow() < key);
+        match self.chunks()[position.chunk].get(position.index) {
+            Some((found, _)) if found.borrow() == key => Ok(position),
+            _ => Err(position),
         }
     }
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
@@ -252,7 +255,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         K: Borrow<Q>,
     {
         let Position { chunk, index } = self.search(key).ok()?;
-        Some(&self.chunk(chunk)[index].1)
+        Some(&self.chunks()[chunk][index].1)
     }
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
@@ -299,18 +302,19 @@ impl<K: Ord, V> SortedMap<K, V> {
 }
 
 impl<T> Chunks<T> {
-    /// Returns the number of the first chunk whose entries are not all `before` a key, or else the count of chunks.
+    /// Returns the number of the first chunk whose entries are not all `before` a key, or else that of the last.
     #[inline]
     fn chunk_of(&self, before: &dyn Fn(&T) -> bool) -> usize {
         let is_before = |number: usize| self.chunks[number].last().is_some_and(before);
+        let last = self.chunks.len() - 1;
         // Keys are often IDs, of which the newest and the oldest are used most.
-        if is_before(self.chunks.len() - 1) {
-            return self.chunks.len();
+        if is_before(last - 1) {
+            return last;
         }
         if !is_before(0) {
             return 0;
         }
-        self.chunks.partition_point(|chunk| chunk.last().is_some_and(before))
+        self.chunks[..last].partition_point(|chunk| chunk.last().is_some_and(before))
     }
 }
 
@@ -393,9 +397,8 @@ impl<K, V> IntoIterator for SortedMap<K, V> {
     type Item = (K, V);
     type IntoIter = std::vec::IntoIter<(K, V)>;
     fn into_iter(mut self) -> Self::IntoIter {
-        let Some(mut earlier) = self.earlier else { return self.last.into_iter() };
-        let mut entries = Vec::with_capacity(earlier.len + self.last.len());
-        for chunk in earlier.chunks.iter_mut().chain([&mut self.last]) {
+        let mut entries = std::mem::take(&mut self.chunks_mut()[0]);
+        for chunk in self.chunks_mut() {
             entries.append(chunk);
         }
         entries.into_iter()
