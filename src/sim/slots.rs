@@ -1,4 +1,6 @@
 //! A node's pending timers and disk writes, stored in reusable slots.
+//!
+//! In the wasm the methods are not inlined, so that components with timers of the same layout share one copy of each.
 
 mod index;
 
@@ -6,7 +8,7 @@ use std::cell::OnceCell;
 use std::hash::{Hash, Hasher};
 
 use super::{Component, Digest, Disk, Time, work};
-use index::SlotIndex;
+use index::{Candidates, SlotIndex};
 
 /// With at most this many slots, a scan is faster than an index.
 const MAX_SCANNED: usize = 16;
@@ -66,6 +68,7 @@ impl<C: Component> PendingOps<C> {
         self.timers.bytes() + self.writes.bytes()
     }
     /// Removes a finished write. Returns `None` if a crash has discarded it.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn take_write(&mut self, slot: u32, generation: u32) -> Option<PendingWriteOf<C>> {
         if self.writes.get(slot)?.generation != generation {
             return None;
@@ -76,21 +79,24 @@ impl<C: Component> PendingOps<C> {
 
 impl<T: PartialEq + Hash> Slots<ArmedTimer<T>> {
     /// Returns the slot of a pending timer.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn find(&self, timer: &T) -> Option<u32> {
-        let is_match = |slot: u32| self.get(slot).is_some_and(|armed| armed.timer == *timer);
-        if let Some(index) = self.index() {
-            return index.find(Digest::of(timer), &is_match);
-        }
-        work::count(self.entries.len());
-        (0..self.entries.len() as u32).find(|slot| is_match(*slot))
+        // Without an index, every slot is a candidate.
+        let mut candidates = match self.index() {
+            Some(index) => index.candidates(Digest::of(timer)),
+            None => Candidates::All(0..self.entries.len() as u32),
+        };
+        candidates.find(|slot| self.get(*slot).is_some_and(|armed| armed.timer == *timer))
     }
     /// Sets a timer, replacing an equal one, and returns its slot.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn arm(&mut self, armed: ArmedTimer<T>) -> u32 {
         let Some(slot) = self.find(&armed.timer) else { return self.insert(armed) };
         self.entries[slot as usize] = Some(armed);
         slot
     }
     /// Cancels a timer.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn disarm(&mut self, timer: &T) {
         if let Some(slot) = self.find(timer) {
             self.take(slot);
@@ -112,6 +118,7 @@ impl<T> Slots<T> {
     pub const fn new() -> Slots<T> {
         Slots { entries: Vec::new(), high_water: 0, index: OnceCell::new() }
     }
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn get(&self, slot: u32) -> Option<&T> {
         self.entries.get(slot as usize)?.as_ref()
     }
@@ -121,6 +128,7 @@ impl<T> Slots<T> {
         self.entries.iter().flatten()
     }
     /// Frees a slot and returns its value.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn take(&mut self, slot: u32) -> Option<T> {
         let value = self.entries.get_mut(slot as usize)?.take()?;
         if let Some(index) = self.index.get_mut() {
@@ -129,6 +137,7 @@ impl<T> Slots<T> {
         Some(value)
     }
     /// Returns the size of the slots in bytes, excluding data that they point to.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn bytes(&self) -> usize {
         self.entries.capacity() * size_of::<Option<T>>() + self.index.get().map_or(0, |index| index.bytes())
     }
@@ -136,6 +145,7 @@ impl<T> Slots<T> {
 
 impl<T: Keyed> Slots<T> {
     /// Stores `value` in the first free slot and returns its index.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn insert(&mut self, value: T) -> u32 {
         self.index();
         let slot = match self.index.get_mut() {
@@ -151,18 +161,25 @@ impl<T: Keyed> Slots<T> {
     }
 
     /// Returns the index, and builds it if necessary, unless the slots are few.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn index(&self) -> Option<&SlotIndex> {
         if self.entries.len() <= MAX_SCANNED {
             return None;
         }
-        let key_at = |slot: u32| self.get(slot).map(T::key);
-        Some(self.index.get_or_init(|| SlotIndex::new(self.entries.len() as u32, &key_at)))
+        let build = || {
+            let mut index = SlotIndex::new(self.entries.len());
+            for entry in &self.entries {
+                index.add_existing(entry.as_ref().map(T::key));
+            }
+            index
+        };
+        Some(self.index.get_or_init(build))
     }
 }
 
 impl<T: Clone> Clone for Slots<T> {
     /// Omits trailing empty slots, of which a burst can leave many.
-    #[inline(never)] // Components with timers of the same layout then share one copy in the wasm.
+    #[inline(never)]
     fn clone(&self) -> Slots<T> {
         let used = self.entries.iter().rposition(Option::is_some).map_or(0, |last| last + 1);
         Slots { entries: self.entries[..used].to_vec(), high_water: self.high_water, index: OnceCell::new() }

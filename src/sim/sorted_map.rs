@@ -1,4 +1,7 @@
 //! An ordered map as sorted vectors.
+//!
+//! The crate has about 180 types of map. In the wasm their methods are not inlined, so that maps with the same layout share
+//! one copy of each.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -14,7 +17,6 @@ const CHUNK_LEN: usize = 64;
 /// Simulation state uses it because every snapshot clones that state, and most of its maps are small. A small map is
 /// one vector, which clones and iterates several times faster than a `BTreeMap`, and takes far less code per type. A
 /// large map is a tree with two levels, so that an operation costs about the same at any size that a run reaches.
-#[derive(Clone)]
 pub struct SortedMap<K, V>(Storage<(K, V)>);
 
 /// It has the size of a `Vec`, which keeps the messages that contain a map small.
@@ -39,6 +41,13 @@ struct Position {
     index: usize,
 }
 
+impl<K: Clone, V: Clone> Clone for SortedMap<K, V> {
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
+    fn clone(&self) -> SortedMap<K, V> {
+        SortedMap(self.0.clone())
+    }
+}
+
 impl<K, V> Default for SortedMap<K, V> {
     fn default() -> SortedMap<K, V> {
         SortedMap::new()
@@ -49,6 +58,7 @@ impl<K, V> SortedMap<K, V> {
     pub const fn new() -> SortedMap<K, V> {
         SortedMap(Storage::Small(Vec::new()))
     }
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn len(&self) -> usize {
         match &self.0 {
             Storage::Small(entries) => entries.len(),
@@ -56,6 +66,7 @@ impl<K, V> SortedMap<K, V> {
         }
     }
     /// Returns the size of the entries in bytes, excluding data that they point to.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn bytes(&self) -> usize {
         let capacity: usize = self.chunks().iter().map(Vec::capacity).sum();
         capacity * size_of::<(K, V)>() + size_of_val(&self.chunks()[1..])
@@ -122,6 +133,7 @@ impl<K, V> SortedMap<K, V> {
         let index = self.chunks()[chunk].len().checked_sub(1)?;
         Some(self.remove_at(Position { chunk, index }))
     }
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn clear(&mut self) {
         match &mut self.0 {
             Storage::Small(entries) => entries.clear(),
@@ -134,15 +146,21 @@ impl<K, V> SortedMap<K, V> {
         for chunk in self.chunks_mut() {
             chunk.retain_mut(|(key, value)| keep(key, value));
         }
-        if let Storage::Large(large) = &mut self.0 {
-            large.len = large.chunks.iter().map(Vec::len).sum();
-            for chunk in (0..large.chunks.len()).rev() {
-                self.release_spare_memory(chunk);
-            }
+        self.repair_chunks();
+    }
+
+    /// Restores the invariants of a large map after entries were removed from any of its chunks.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
+    fn repair_chunks(&mut self) {
+        let Storage::Large(large) = &mut self.0 else { return };
+        large.len = large.chunks.iter().map(Vec::len).sum();
+        for chunk in (0..large.chunks.len()).rev() {
+            self.release_spare_memory(chunk);
         }
     }
 
     /// Returns the chunks. An empty map has one.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn chunks(&self) -> &[Vec<(K, V)>] {
         match &self.0 {
             Storage::Small(entries) => std::slice::from_ref(entries),
@@ -150,6 +168,7 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn chunks_mut(&mut self) -> &mut [Vec<(K, V)>] {
         match &mut self.0 {
             Storage::Small(entries) => std::slice::from_mut(entries),
@@ -157,30 +176,38 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn entries(&self) -> Entries<std::slice::Iter<'_, Vec<(K, V)>>> {
         let chunks = self.chunks();
         Entries { front: chunks[0].iter(), middle: chunks[1..].iter(), back: [].iter() }
     }
 
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn entries_mut(&mut self) -> Entries<std::slice::IterMut<'_, Vec<(K, V)>>> {
         let (first, middle) = self.chunks_mut().split_at_mut(1);
         Entries { front: first[0].iter_mut(), middle: middle.iter_mut(), back: Default::default() }
     }
 
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn value_at(&mut self, Position { chunk, index }: Position) -> &mut V {
         &mut self.chunks_mut()[chunk][index].1
     }
 
     /// Returns the position of the first key for which `before` is false, or else the end of the last chunk.
     fn partition_point(&self, before: impl Fn(&K) -> bool) -> Position {
-        let chunk = match &self.0 {
-            Storage::Small(_) => 0,
-            Storage::Large(large) => large.chunk_of(&|(key, _)| before(key)),
-        };
-        Position { chunk, index: self.chunks()[chunk].partition_point(|(key, _)| before(key)) }
+        let chunks = self.chunks();
+        let is_all_before = |chunk: &Vec<(K, V)>| chunk.last().is_some_and(|(key, _)| before(key));
+        let chunk = chunks[..chunks.len() - 1].partition_point(is_all_before);
+        Position { chunk, index: chunks[chunk].partition_point(|(key, _)| before(key)) }
+    }
+
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
+    fn entry_at(&self, Position { chunk, index }: Position) -> Option<&(K, V)> {
+        self.chunks().get(chunk)?.get(index)
     }
 
     /// Inserts an entry at its insertion point, and returns where it is afterwards.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn insert_at(&mut self, mut position: Position, entry: (K, V)) -> Position {
         if self.chunks()[position.chunk].len() == CHUNK_LEN {
             position = self.split(position);
@@ -196,6 +223,7 @@ impl<K, V> SortedMap<K, V> {
 
     /// Splits the full chunk of an insertion point in two, and returns the new insertion point.
     #[cold]
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn split(&mut self, Position { chunk, index }: Position) -> Position {
         const HALF: usize = CHUNK_LEN / 2;
         let lower = &mut self.chunks_mut()[chunk];
@@ -211,6 +239,7 @@ impl<K, V> SortedMap<K, V> {
         if index < HALF { Position { chunk, index } } else { Position { chunk: chunk + 1, index: index - HALF } }
     }
 
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn remove_at(&mut self, position: Position) -> (K, V) {
         let chunk = &mut self.chunks_mut()[position.chunk];
         work::count(chunk.len() - position.index);
@@ -223,6 +252,7 @@ impl<K, V> SortedMap<K, V> {
     }
 
     /// Removes a chunk of a large map if it is empty, and shrinks it if a few lasting entries hold on to its memory.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn release_spare_memory(&mut self, number: usize) {
         const MAX_CAPACITY_PER_ENTRY: usize = 8;
         let Storage::Large(large) = &mut self.0 else { return };
@@ -240,23 +270,26 @@ impl<K, V> SortedMap<K, V> {
 
 impl<K: Ord, V> SortedMap<K, V> {
     /// Returns the position of `key`, or else its insertion point.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Result<Position, Position>
     where
         K: Borrow<Q>,
     {
         let position = self.partition_point(|other| other.borrow() < key);
-        match self.chunks()[position.chunk].get(position.index) {
+        match self.entry_at(position) {
             Some((found, _)) if found.borrow() == key => Ok(position),
             _ => Err(position),
         }
     }
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
     {
-        let Position { chunk, index } = self.search(key).ok()?;
-        Some(&self.chunks()[chunk][index].1)
+        let (_, value) = self.entry_at(self.search(key).ok()?)?;
+        Some(value)
     }
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -271,6 +304,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         self.search(key).is_ok()
     }
     /// Inserts a value, replacing any previous one.
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn insert(&mut self, key: K, value: V) {
         match self.search(&key) {
             Ok(position) => *self.value_at(position) = value,
@@ -292,29 +326,13 @@ impl<K: Ord, V> SortedMap<K, V> {
     {
         self.or_insert_with(key, V::default)
     }
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
     {
         let position = self.search(key).ok()?;
         Some(self.remove_at(position).1)
-    }
-}
-
-impl<T> Chunks<T> {
-    /// Returns the number of the first chunk whose entries are not all `before` a key, or else that of the last.
-    #[inline]
-    fn chunk_of(&self, before: &dyn Fn(&T) -> bool) -> usize {
-        let is_before = |number: usize| self.chunks[number].last().is_some_and(before);
-        let last = self.chunks.len() - 1;
-        // Keys are often IDs, of which the newest and the oldest are used most.
-        if is_before(last - 1) {
-            return last;
-        }
-        if !is_before(0) {
-            return 0;
-        }
-        self.chunks[..last].partition_point(|chunk| chunk.last().is_some_and(before))
     }
 }
 
@@ -329,6 +347,7 @@ struct Entries<C: Iterator<Item: IntoIterator>, I = <<C as Iterator>::Item as In
 impl<C: Iterator<Item: IntoIterator<IntoIter = I>>, I: Iterator> Iterator for Entries<C, I> {
     type Item = I::Item;
 
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn next(&mut self) -> Option<I::Item> {
         work::count(1);
         if let Some(entry) = self.front.next() {
@@ -347,6 +366,7 @@ impl<C: Iterator<Item: IntoIterator<IntoIter = I>>, I: Iterator> Iterator for En
 impl<C: DoubleEndedIterator<Item: IntoIterator<IntoIter = I>>, I: DoubleEndedIterator> DoubleEndedIterator
     for Entries<C, I>
 {
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn next_back(&mut self) -> Option<I::Item> {
         work::count(1);
         if let Some(entry) = self.back.next_back() {
@@ -374,6 +394,7 @@ impl<K: PartialEq, V: PartialEq> PartialEq for SortedMap<K, V> {
 impl<K: Eq, V: Eq> Eq for SortedMap<K, V> {}
 
 impl<K: Hash, V: Hash> Hash for SortedMap<K, V> {
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write_usize(self.len());
         for entry in self.entries() {
@@ -396,6 +417,7 @@ impl<K: Ord, V> FromIterator<(K, V)> for SortedMap<K, V> {
 impl<K, V> IntoIterator for SortedMap<K, V> {
     type Item = (K, V);
     type IntoIter = std::vec::IntoIter<(K, V)>;
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
     fn into_iter(mut self) -> Self::IntoIter {
         let mut entries = std::mem::take(&mut self.chunks_mut()[0]);
         for chunk in self.chunks_mut() {

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::Range;
 
 use crate::sim::work;
 
@@ -18,42 +19,62 @@ pub(super) struct SlotIndex {
 }
 
 #[derive(Clone, Copy, Default)]
-struct Link {
+pub(super) struct Link {
     hash: u32,
     next: u32,
 }
 
-impl SlotIndex {
-    /// Indexes this many slots. `key_at` returns `None` for a free one.
-    #[cold]
-    pub fn new(slots: u32, key_at: &dyn Fn(u32) -> Option<u64>) -> Box<SlotIndex> {
-        work::count(slots as usize);
-        let mut index = SlotIndex {
-            buckets: vec![NO_SLOT; slots.next_power_of_two() as usize],
-            links: vec![Link::default(); slots as usize],
-            free: BinaryHeap::new(),
-        };
-        for slot in 0..slots {
-            match key_at(slot) {
-                Some(key) => index.link(slot, key as u32),
-                None => index.free.push(Reverse(slot)),
-            }
-        }
-        Box::new(index)
-    }
+/// The slots that may have a key.
+pub(super) enum Candidates<'a> {
+    All(Range<u32>),
+    Chain { links: &'a [Link], next: u32, hash: u32 },
+}
 
-    /// Returns the slot with this key for which `is_match` holds.
-    pub fn find(&self, key: u64, is_match: &dyn Fn(u32) -> bool) -> Option<u32> {
-        let mut slot = self.buckets[self.bucket_of(key as u32)];
-        while slot != NO_SLOT {
+impl Iterator for Candidates<'_> {
+    type Item = u32;
+
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
+    fn next(&mut self) -> Option<u32> {
+        loop {
             work::count(1);
-            let link = self.links[slot as usize];
-            if link.hash == key as u32 && is_match(slot) {
+            let (links, next, hash) = match self {
+                Candidates::All(slots) => return slots.next(),
+                Candidates::Chain { links, next, hash } => (links, next, hash),
+            };
+            let slot = *next;
+            let link = links.get(slot as usize)?;
+            *next = link.next;
+            if link.hash == *hash {
                 return Some(slot);
             }
-            slot = link.next;
         }
-        None
+    }
+}
+
+impl SlotIndex {
+    /// Creates an index to which this many slots are then added with [`SlotIndex::add_existing`].
+    #[inline(never)]
+    pub fn new(slots: usize) -> Box<SlotIndex> {
+        work::count(slots);
+        let buckets = vec![NO_SLOT; slots.next_power_of_two()];
+        Box::new(SlotIndex { buckets, links: Vec::with_capacity(slots), free: BinaryHeap::new() })
+    }
+
+    /// Adds the next slot, with its key unless it is free.
+    #[inline(never)]
+    pub fn add_existing(&mut self, key: Option<u64>) {
+        let slot = self.links.len() as u32;
+        self.links.push(Link::default());
+        match key {
+            Some(key) => self.link(slot, key as u32),
+            None => self.free.push(Reverse(slot)),
+        }
+    }
+
+    #[cfg_attr(target_arch = "wasm32", inline(never))]
+    pub fn candidates(&self, key: u64) -> Candidates<'_> {
+        let hash = key as u32;
+        Candidates::Chain { links: &self.links, next: self.buckets[self.bucket_of(hash)], hash }
     }
 
     /// Gives the lowest free slot to this key. If none is free, that is a new slot after the others.
