@@ -1,3 +1,4 @@
+// @ts-nocheck
 // What a person does with the page, in a person's words; for the tests of the built page.
 //
 // A run depends only on what was done and when in simulated time. So a test that acts stands the page still at a

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Makes playback cheap: a page draws few frames, and plays faster than real time while a test waits for a result.
 
 /**

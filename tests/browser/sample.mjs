@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The sweeps in the browser cover a sample in `make test` and everything in `make test-long`.
 
 export const IS_LONG = Boolean(process.env.FAULTLINE_LONG);
