@@ -50,6 +50,7 @@ test("a page asks its figure for things, and hears what came of them", async (t)
   );
   const { at, node, told } = await heard;
   assert(at > 3 && node && told, "the supervisor has replaced the dead");
+  assert.equal((await asks(page, "pause")).playing, false);
 });
 
 test("without its speed attribute, a figure returns to its link's speed", async (t) => {

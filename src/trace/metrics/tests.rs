@@ -41,8 +41,8 @@ fn moving_percentiles_match_the_raw_values() {
     for duration in [1, 5, 30] {
         let mut last = values[values.len() - duration * 10..].to_vec();
         last.sort_unstable();
-        for stat in [Stat::P50, Stat::P90, Stat::P99] {
-            let q = stat.quantile().expect("a percentile");
+        for (stat, q) in [(Stat::P50, 0.5), (Stat::P90, 0.9), (Stat::P99, 0.99)] {
+            assert_eq!(stat.quantile(), Some(q));
             let expected = last[(q * last.len() as f64).ceil() as usize - 1] as f64;
             let actual = metrics.recent("delivery", stat, Micros::secs(duration as u64)).expect("values");
             assert!(

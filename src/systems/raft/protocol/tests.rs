@@ -537,3 +537,13 @@ fn a_server_that_lost_its_disk_cannot_vote_until_readded() {
     assert!(cluster.nodes[1].state.is_member(), "the new incarnation replaced the old one");
     assert_eq!(cluster.terms(1), cluster.terms(0));
 }
+
+/// Figure 2: `votedFor` is persistent, also when the term does not change with it.
+#[test]
+fn a_vote_in_the_current_term_is_written_to_disk() {
+    let mut cluster = Cluster::with_logs(default_config(), 3, &[&[1], &[1], &[1]]);
+    cluster.advance(Micros::ms(400));
+    let request = Message::RequestVote { term: 3, last_log_index: 1, last_log_term: 1, pre: false, transfer: false };
+    cluster.deliver(1, 0, request);
+    assert_eq!((cluster.nodes[0].disk.term, cluster.nodes[0].disk.vote), (3, Some(NodeId(1))));
+}
