@@ -1,7 +1,6 @@
 //! Splits a `format!`-style call into its template and its arguments, so that the template can be translated at run
 //! time. A declarative macro cannot do this, because it does not see the variables that a template captures.
 
-#[path = "../../src/i18n/template.rs"]
 mod template;
 
 use proc_macro2::{Span, TokenStream};

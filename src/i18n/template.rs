@@ -1,4 +1,5 @@
-//! The syntax of templates, which is that of `format!`. The macro crate compiles this file too.
+//! The syntax of templates, which is that of `format!`. The library and the macro crate have identical copies of this file,
+//! because a package cannot contain a file from outside its folder.
 
 /// Splits a template into pieces of literal text, each perhaps followed by the inside of a placeholder.
 pub(crate) fn pieces(mut rest: &str) -> impl Iterator<Item = (&str, Option<&str>)> {

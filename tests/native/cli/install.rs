@@ -70,3 +70,9 @@ fn binary_runs_in_an_empty_folder() {
     assert!(faultline(&["list"]).contains("raft"));
     assert!(faultline(&["run", "1~raft.at~1s.end", "--json"]).contains("\"digest\""));
 }
+
+#[test]
+fn both_crates_have_the_same_template_parser() {
+    let read = |path: &str| fs::read_to_string(Path::new(ROOT).join(path)).expect("the file exists");
+    assert_eq!(read("macros/src/template.rs"), read("src/i18n/template.rs"));
+}
