@@ -1,5 +1,5 @@
 // `make serve`: runs `trunk serve`, and puts edited scenarios into the served folder itself. Trunk ignores them, because
-// even a build that compiles nothing takes it many seconds.
+// it would run Cargo, wasm-bindgen and the post-build hook for each edit.
 //
 //   node tools/serve.mjs FOLDER PORT
 

@@ -8,7 +8,7 @@ use super::SortedMap;
 /// A map with at most this many entries is scanned instead.
 const MAX_SCANNED: usize = 16;
 
-/// What a value is found by.
+/// The secondary key of a value, such as its sender and request ID.
 pub(crate) type IndexKey = (u64, u64);
 
 /// A secondary index of a map from IDs to values. It catches up with the map when it is searched, so the map's owner
