@@ -33,6 +33,9 @@ pub(crate) use view_state::{FOLLOW_VIEW, GUIDED_VIEW, LESSON_VIEW};
 #[doc(hidden)]
 pub use crate::compat::link::*;
 
+/// The checksum of zip and PNG.
+const CRC32: crc::Crc<u32, crc::NoTable> = crc::Crc::<u32, crc::NoTable>::new(&crc::CRC_32_ISO_HDLC);
+
 /// The version of the link format and schema. Every link begins with it.
 pub const VERSION: u32 = 1;
 /// The revision of the engine and components. Increment it whenever the same document, seed and actions may produce a
@@ -397,7 +400,7 @@ fn build_payload(moment: &Moment, view_state: &ViewState) -> Payload {
 
 /// Appends the checksum. CRC-32 detects every change to up to 4 adjacent characters.
 fn with_checksum(text: String) -> String {
-    format!("{text}.k~{:08x}", crc32fast::hash(text.as_bytes()))
+    format!("{text}.k~{:08x}", CRC32.checksum(text.as_bytes()))
 }
 
 /// Decodes a link, given as a whole URL or as a fragment with or without its `#`.
@@ -477,7 +480,7 @@ fn parse_v1(text: &str, rest: &str) -> Result<Parsed, LinkError> {
     let is_handwritten = end == "end";
     if !is_handwritten {
         let checksum = end.strip_prefix("k~").filter(|checksum| checksum.len() == 8).ok_or_else(incomplete)?;
-        if checksum != format!("{:08x}", crc32fast::hash(content.as_bytes())) {
+        if checksum != format!("{:08x}", CRC32.checksum(content.as_bytes())) {
             let message = "This link is damaged: its checksum does not match. Copy the original link again. If you edited it, replace the checksum with “.end”.";
             return Err(LinkError::new(LinkErrorKind::Damaged, message));
         }
