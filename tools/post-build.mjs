@@ -65,7 +65,7 @@ addWorkspaceFiles(bundle, release);
 
 if (release) {
   for (const engine of ENGINES) edit(`${engine}.js`, (script) => transformSync(script, { minify: true }).code);
-  for (const sheet of ["style.css", "guided.css"]) edit(sheet, (styles) => transformSync(styles, { minify: true, loader: "css" }).code);
+  for (const sheet of ["style.css", "guided.css", "play.css"]) edit(sheet, (styles) => transformSync(styles, { minify: true, loader: "css" }).code);
 }
 
 // The engine revision, by which a site finds the build that made an older link (tools/publish.sh).

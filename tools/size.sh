@@ -4,7 +4,7 @@
 set -eu
 cd "$1"
 total_raw=0 total_gz=0
-for file in "$2_bg.wasm.xz" "$2.js" xz.js boot.js poster.js style.css guided.css index.html; do
+for file in "$2_bg.wasm.xz" "$2.js" xz.js boot.js poster.js style.css guided.css play.css index.html; do
     raw=$(wc -c <"$file")
     gz=$(gzip -9 -c "$file" | wc -c)
     total_raw=$((total_raw + raw)) total_gz=$((total_gz + gz))

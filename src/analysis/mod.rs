@@ -10,6 +10,7 @@
 //! | `place` | Which component was down, slow or full? |
 //! | `aftermath` | Why did it last? |
 //! | `losses` | Which requests fail when each component is lost? |
+//! | `live` | How healthy is the run at the cursor, and what did the latest action do? |
 //! | `trial`, `profile` | They run the simulation and record it for the questions above |
 //!
 //! The findings are typed, and `player` words them. Work is done in steps of a given budget, so that a page can do it
@@ -19,6 +20,7 @@ mod account;
 mod aftermath;
 mod harm;
 mod inquiry;
+pub(crate) mod live;
 mod losses;
 mod marks;
 mod place;

@@ -18,6 +18,8 @@ pub(crate) const LESSON_VIEW: &str = "lesson";
 /// Like [`LESSON_VIEW`], but the page shows only what the step needs.
 pub(crate) const GUIDED_VIEW: &str = "guided";
 
+/// The name in links that opens the run in Play, with its tools closed.
+pub(crate) const PLAY_VIEW: &str = "play";
 /// The name in links that follows the request of the selected message.
 pub(crate) const FOLLOW_VIEW: &str = "follow";
 /// The time ranges of the charts, by their names in links. The first is the default.

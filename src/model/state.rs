@@ -6,6 +6,7 @@
 
 mod console;
 mod faults;
+mod health;
 mod history;
 mod partition;
 mod plots;
@@ -17,6 +18,9 @@ mod versions;
 mod widget;
 
 pub(crate) use faults::{Band, has_raised_fault_setting};
+pub(crate) use health::{
+    Condition, Health, Indicator, LEADER_PROBLEMS, PRIMARY_PROBLEMS, Quorum, Scale, Signal, Workload, format_number,
+};
 pub(crate) use history::{History, Observer, Recorded, Sampler};
 pub(crate) use partition::Partition;
 pub(crate) use scope::{Instance, Scope};
@@ -29,7 +33,7 @@ pub use widget::{
 
 use crate::common::request::Message as Request;
 use crate::common::request_type::type_of;
-use crate::sim::{Micros, NodeId, Time, Value, fixed};
+use crate::sim::{CompactSort, Micros, NodeId, Time, Value, fixed};
 
 use super::registry::VIEWS;
 use super::{Icon, KINDS, Message, Node, TimerKind, World, find_kind};
@@ -220,6 +224,9 @@ pub(crate) struct StateView {
     /// Counts the jobs that workers have taken and may still finish.
     pub jobs_in_progress: fn(&World) -> usize,
     pub subjects: &'static [Subject],
+    /// The ID of the subject or panel that the cards hold outside a lesson.
+    pub default_subject: Option<&'static str>,
+    pub health: &'static Health,
 }
 
 impl StateView {
@@ -233,6 +240,8 @@ impl StateView {
         probe: |_| None,
         jobs_in_progress: |_| 0,
         subjects: &[],
+        default_subject: None,
+        health: &Health::NONE,
     };
 }
 
@@ -257,6 +266,20 @@ pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
 /// Returns the subjects of the systems that have a matching component kind.
 pub(crate) fn subjects(is_match: &dyn Fn(&'static str) -> bool) -> impl Iterator<Item = &'static Subject> + use<> {
     views_with(is_match).into_iter().flat_map(|view| view.subjects)
+}
+
+/// Returns the views of the systems that these groups belong to, given each group's kind and size. The system with
+/// the most nodes comes first.
+pub(crate) fn views_by_size<'a>(groups: impl Iterator<Item = (&'a str, u32)>) -> Vec<&'static StateView> {
+    let mut sizes = vec![0; VIEWS.len()];
+    for (kind, count) in groups {
+        if let Some(kind) = find_kind(kind) {
+            sizes[kind.system] += count;
+        }
+    }
+    let mut systems: Vec<usize> = (0..VIEWS.len()).filter(|system| sizes[*system] > 0).collect();
+    systems.compact_sort_by_key(|system| u32::MAX - sizes[*system]);
+    systems.into_iter().map(|system| &VIEWS[system]).collect()
 }
 
 /// Returns the cards of a subject, or else of the panels with this ID.

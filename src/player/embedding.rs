@@ -134,6 +134,8 @@ pub struct EmbedOptions {
     poster: Option<String>,
     /// Whether it is a lesson step with its question.
     is_question: bool,
+    /// Whether readers act on it as in Play.
+    is_play: bool,
 }
 
 impl EmbedOptions {
@@ -170,6 +172,7 @@ impl EmbedOptions {
             links_with_state: links(true),
             poster: None,
             is_question: false,
+            is_play: false,
         }
     }
 
@@ -196,6 +199,7 @@ impl EmbedOptions {
     fn non_default_options(&self) -> Vec<(&'static str, String)> {
         let options = [
             ("lesson", self.is_question.then(|| "1".to_owned())),
+            ("mode", self.is_play.then(|| "play".to_owned())),
             ("autoplay", matches!(self.runs, AutoplayMode::Asked).then(|| "0".to_owned())),
             ("theme", (self.light != EmbedTheme::Page).then(|| choice_label(self.light).to_owned())),
             (

@@ -55,6 +55,7 @@ pub use panels::branches::{BranchRow, branch_rows};
 pub use panels::breakpoints::breakpoint_choices;
 pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
 pub use panels::comparison::{ComparisonModel, comparison, comparison_sides};
+pub use panels::direct_actions::{AddButton, add_buttons, direct_actions};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use panels::fault_bars::{FaultBar, fault_bars};
 pub use panels::guide::{GuideModel, ResultModel, guide, guide_parameters, guide_tools};
@@ -70,6 +71,9 @@ pub use panels::log::{LogCategory, LogFilter, LogLine, LogRow, latest_events, lo
 pub(crate) use panels::menu::has_menu_strength;
 pub use panels::menu::{MenuEntry, layout_menu, menu, palette};
 pub use panels::parameters::{FieldModel, ParameterModel, field_model, parameters};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use panels::play::alarm;
+pub use panels::play::{AnswerModel, FigureModel, HealthModel, SliderModel, answer, health, main_slider};
 pub use panels::share::{ShareOption, share_options};
 pub use panels::slider::Slider;
 pub use panels::status::{property_results, recent_event_announcement, state_announcements, state_summary, verdict};

@@ -12,7 +12,7 @@ use super::{Document, Group, Parameter, Problem, ProblemKind, Tree};
 /// The released keys of a group that can be set like a setting of its component.
 const MACHINE_KEYS: [&str; 7] = ["count", "cores", "service", "inbox", "discipline", "disk", "startup"];
 /// The name that turns off a scenario's events and fault plans, unless a parameter has it.
-const EVENTS: &str = "events";
+pub(crate) const EVENTS_SETTING: &str = "events";
 
 impl Document {
     /// Returns the document with values set before the start. A name is a parameter, `GROUP.SETTING`, a key of a group
@@ -41,7 +41,10 @@ impl Document {
                 Some((group, key)) => {
                     self.set_in_group(document, group, key, value).map_err(|problem| problem.within(&excerpt(name)))?;
                 }
-                None if name == EVENTS && *value == Value::Flag(false) && self.find_parameter(name).is_none() => {
+                None if name == EVENTS_SETTING
+                    && *value == Value::Flag(false)
+                    && self.find_parameter(name).is_none() =>
+                {
                     // The events stay in the list, because indices identify them.
                     document.cues.iter_mut().for_each(|trigger| (trigger.at, trigger.when) = (None, None));
                     document.plans.clear();

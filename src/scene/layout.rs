@@ -11,6 +11,7 @@ mod footprint;
 mod force;
 mod lanes;
 mod map;
+mod openings;
 mod shapes;
 
 use std::hash::Hash;
@@ -195,6 +196,8 @@ pub struct Layout {
     /// member is drawn as that node.
     anchors: SortedMap<NodeId, NodeId>,
     headings: Vec<Heading>,
+    /// The free place of each group that keeps one, by template.
+    openings: Vec<(u32, Point)>,
     /// The slot positions of the force-directed layout. Once computed, they do not change.
     force_positions: Vec<Point>,
     map_areas: Vec<MapArea>,
@@ -246,6 +249,9 @@ impl Layout {
         let slot = self.slots.get(id.0 as usize).copied().flatten();
         let is_large = |(column, _): (u32, u32)| self.columns[column as usize].initial_len > MAX_COLUMN_LEN;
         self.kind == LayoutKind::Tiers && !self.anchors.contains_key(&id) && slot.is_some_and(is_large)
+    }
+    pub(crate) fn openings(&self) -> &[(u32, Point)] {
+        &self.openings
     }
     pub(crate) fn focus(&self) -> &Focus {
         &self.focus
@@ -545,6 +551,7 @@ impl Layout {
             self.positions[id.0 as usize] = Some(position);
             self.extend_bounds(position);
         }
+        self.place_openings(world, &positions, &centers, aspect);
     }
 
     fn extend_bounds(&mut self, point: Point) {

@@ -8,7 +8,7 @@ use crate::player::Player;
 use crate::scene::Target;
 
 use super::canvas::Renderer;
-use super::components::{EmbedPage, EmbeddedStep, LanguageOffer, Page};
+use super::components::{EmbedPage, EmbeddedPlay, EmbeddedStep, LanguageOffer, Page};
 use super::hooks::{LanguageProvider, SessionProvider, WorkspaceProvider};
 use super::i18n::Language;
 use super::session::Session;
@@ -46,6 +46,8 @@ pub fn app_page(player: &Player, settings: &Settings) -> Html {
     html! {
         if settings.lesson && player.is_guided() {
             <EmbeddedStep />
+        } else if settings.play && player.is_in_play() {
+            <EmbeddedPlay />
         } else if settings.embed {
             { embed_page(settings) }
         } else {

@@ -148,8 +148,13 @@ impl Session {
 
     /// Applies an action that affects only the canvases, such as hovering or panning, without rendering any component.
     pub fn dispatch_to_canvas(&self, action: Action) {
+        let moves_nodes = matches!(action, Action::Pan(..) | Action::Zoom(..) | Action::Move(..));
         self.with_player_mut(|player| (self.0.dispatch)(player, action));
         self.emit(Event::Redraw);
+        // Play has buttons among the nodes.
+        if moves_nodes && self.player().is_in_play() {
+            self.emit(Event::Updated);
+        }
     }
 
     /// Returns a callback that ignores its input and dispatches `action`.

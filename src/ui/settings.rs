@@ -13,6 +13,8 @@ pub struct Settings {
     pub embed: bool,
     /// Whether an embed shows the lesson step that its link names, with the question and the result.
     pub lesson: bool,
+    /// Whether an embed is Play, with its health, its actions and their answers.
+    pub play: bool,
     /// Whether an embed starts playing without a click.
     pub autoplay: bool,
     pub controls: Controls,
@@ -36,6 +38,7 @@ impl Settings {
         Self {
             embed,
             lesson: embed && query_param("lesson").as_deref() == Some("1"),
+            play: embed && query_param("mode").as_deref() == Some("play"),
             autoplay: query_param("autoplay").as_deref() != Some("0"),
             controls: match query_param("controls").as_deref() {
                 Some("0") => Controls::Hidden,

@@ -21,7 +21,7 @@ const WASM_HEADERS = { "Content-Type": "application/wasm" };
  */
 export function chooseEngine() {
   const query = new URLSearchParams(location.search);
-  const isPlainEmbed = query.get("embed") === "1" && query.get("lesson") !== "1" && !query.has("src");
+  const isPlainEmbed = query.get("embed") === "1" && query.get("lesson") !== "1" && query.get("mode") !== "play" && !query.has("src");
   return isPlainEmbed && !hasCachedApp() ? "faultline-embed" : "faultline";
 }
 

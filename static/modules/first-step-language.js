@@ -20,8 +20,8 @@ export function catalogLoaded() {
  * @param {HTMLElement} screen
  */
 export function translateStep(screen) {
-  for (const block of screen.querySelectorAll("header > :is(h1, a, button), .step :is(h2, p, button)")) {
-    const translated = window.faultlineSays?.((block.textContent ?? "").replaceAll("\u00a0", " "));
+  for (const block of screen.querySelectorAll("header > :is(h1, a, button), .modes > *, .step :is(h2, p, button)")) {
+    const translated = window.faultlineSays?.((block.ariaLabel ?? block.textContent ?? "").replaceAll("\u00a0", " "));
     const parts = translated?.split(MARKUP).map((text = "", index) => {
       return index % 3 === 0 ? text : Object.assign(document.createElement("b"), { textContent: text });
     });

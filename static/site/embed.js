@@ -16,7 +16,7 @@ import { builtInPosters, Poster } from "../modules/poster.js";
   /** What a figure that runs is told when it changes, and what it is then when the attribute goes. */
   const LIVE = { speed: "", reveal: "", panel: "", loop: 0, end: "" };
   /** What the address of a frame says, by the names of attributes. */
-  const SAID = ["autoplay", "controls", "t", "lang", "caption", "lesson", ...Object.keys(LIVE)];
+  const SAID = ["autoplay", "controls", "t", "lang", "caption", "lesson", "mode", ...Object.keys(LIVE)];
   // With its own origin a frame can fetch, and readers download a quarter. What it opens in a window is no figure any more.
   const SANDBOX = "allow-scripts allow-same-origin allow-popups allow-popups-to-escape-sandbox";
   /** How long a loaded frame may stay silent before it counts as failed. */
@@ -350,7 +350,7 @@ import { builtInPosters, Poster } from "../modules/poster.js";
       const [poster, own] = [this.getAttribute("poster"), this.querySelector("img")];
       const sources = poster ? [{ url: poster, kind: "shared" }] : [];
       if (own && own.getAttribute("src") !== poster && !own.src.startsWith(`${this.#home()}posters/`)) sources.push({ url: own.src, kind: "picture" });
-      const isSameRun = isStart && !this.getAttribute("t") && !this.getAttribute("speed");
+      const isSameRun = isStart && !this.getAttribute("t") && !this.getAttribute("speed") && this.getAttribute("mode") !== "play";
       if (name && !new URL(src, home).searchParams.has("src")) sources.push(...builtInPosters(this.#home(), name, { isSameRun, isLesson: this.getAttribute("lesson") === "1", width: this.clientWidth, theme: this.#theme }));
       this.#poster.show(sources, { isStill: this.getAttribute("autoplay") === "0", alt: own?.alt });
     }

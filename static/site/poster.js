@@ -69,7 +69,7 @@ async function showPoster() {
   const navigation = /** @type {PerformanceNavigationTiming | undefined} */ (performance.getEntriesByType("navigation")[0]);
   const mayResume = parent === window && navigation?.type !== "navigate";
   const isLesson = opensLesson(link);
-  const isSameRun = (isStart || isLesson) && !mayResume && !(isEmbed && (query.get("t") || query.get("speed")));
+  const isSameRun = (isStart || isLesson) && !mayResume && !(isEmbed && (query.get("t") || query.get("speed") || query.get("mode") === "play"));
   loadingScreen.classList.toggle("has-lesson", isLesson);
   const question = isLesson && !mayResume ? showQuestion(name, step) : undefined;
   if (isLesson && step > 1) {

@@ -1,6 +1,7 @@
 //! The cards of the gallery: the chapters of the course, and then the side trips by category.
 
 use crate::cli::output::CliError;
+use crate::link::PLAY_VIEW;
 use crate::scenario::{Difficulty, Document, LessonStep, builtin, course, difficulty, gallery_order};
 use crate::scene::svg::Escaped;
 
@@ -62,6 +63,10 @@ fn card(document: &Document) -> String {
         Some(_) => ("0".to_owned(), "Read the task"),
         None => (indices(|step| step.result.is_some()), "Read the lesson"),
     };
+    let play = match document.code {
+        Some(_) => String::new(),
+        None => format!("<a class=\"play\" href=\"./#1~{name}.view~{PLAY_VIEW}.end\">Play with it</a> "),
+    };
     let order = course::lessons().position(|lesson| lesson == name).map(|order| format!(" data-order=\"{order}\""));
     format!(
         "        <li class=\"card\" data-name=\"{name}\" data-level=\"{number}\"{} \
@@ -71,7 +76,7 @@ fn card(document: &Document) -> String {
          <img src=\"posters/{name}-light-small.svg\" alt=\"\" width=\"480\" height=\"300\" loading=\"lazy\" />\
          </picture><h3>{}</h3></a>\n          \
          <p>{}</p>\n          \
-         <p class=\"meta\"><span class=\"level\">{level}</span> <a href=\"s/{name}/\">{read}</a></p>\n        \
+         <p class=\"meta\"><span class=\"level\">{level}</span> {play}<a href=\"s/{name}/\">{read}</a></p>\n        \
          </li>\n",
         order.unwrap_or_default(),
         start_link(document),

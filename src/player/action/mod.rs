@@ -179,6 +179,8 @@ pub enum GuideAction {
     OnlyPanel(Option<usize>),
     /// Shows all controls, and ends the step but keeps its run. `Focus(true)` starts that step again.
     Leave,
+    /// Like [`GuideAction::Leave`], but into Play with its tools closed.
+    Play,
 }
 
 /// An action on the comparison. While there is one, a parameter or an edit changes the current run from its start, and

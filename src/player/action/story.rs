@@ -1,7 +1,7 @@
 //! Actions on the story that playback follows.
 
 use crate::scene::Target;
-use crate::sim::{Micros, Time};
+use crate::sim::{Micros, RecordId, Time};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -21,4 +21,6 @@ pub enum StoryAction {
     WatchAgain,
     /// Goes to the result of the running experiment.
     SkipToResult,
+    /// Follows the request that caused a record at this time.
+    FollowRecord(RecordId, Time),
 }

@@ -348,6 +348,9 @@ impl Player {
         self.check_comparable(&sim_action)?;
         let result = self.timeline.perform(sim_action.clone());
         self.state.is_modified |= result.is_ok();
+        if result.is_ok() {
+            self.join_gesture();
+        }
         if result.is_ok() && self.state.playback.is_backward() {
             // The next frame would rewind past the action.
             self.state.playback.stop(&mut self.timeline);
@@ -357,8 +360,9 @@ impl Player {
         self.release_hold();
         let is_guided = self.is_guided();
         let world = &self.timeline.run().world;
+        let is_linked = world.nodes().last().is_some_and(|(_, node)| !node.links.is_empty());
         match sim_action {
-            SimAction::Add { .. } if is_guided => {}
+            SimAction::Add { .. } if is_guided || self.is_in_play() && is_linked => {}
             SimAction::Add { .. } => self.viewport.focus_new_node(world, &mut self.notices),
             SimAction::Wire { between: (a, b) } if never_communicate(world, &a, &b) => {
                 self.notices.info(tr!("{a} and {b} are connected, but never exchange messages."));
@@ -441,7 +445,10 @@ impl Player {
     /// Completes the timeline's switch to another branch.
     fn enter_branch(&mut self, cursor: Cursor, notice: String) {
         self.notices.clear_transient();
-        self.notices.info(notice);
+        // In Play, the answer says what the run now contains.
+        if !self.is_calm() {
+            self.notices.info(notice);
+        }
         self.viewport.selection().drop_messages();
         self.state.playback.reset_clock();
         self.state.is_modified = true;

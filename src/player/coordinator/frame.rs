@@ -20,6 +20,7 @@ const NO_MORE_EVENTS: &str = "The simulation has no more events.";
 impl Player {
     /// Advances by `seconds` of wall-clock time. Returns whether another frame is needed even without a further action.
     pub fn frame(&mut self, seconds: f64) -> bool {
+        let began = (self.timeline.now(), self.timeline.run().steps());
         let is_moving = self.advance(seconds);
         // A frame that changed anything has already moved the pinned run, in `sync`.
         if !self.dirty {
@@ -28,6 +29,7 @@ impl Player {
         is_moving
             | self.is_baseline_behind()
             | self.advance_analysis()
+            | self.advance_play(began)
             | self.advance_check()
             | self.advance_guide(seconds.clamp(0.0, MAX_FRAME_SECONDS))
     }
@@ -109,6 +111,7 @@ impl Player {
         self.sync_guide();
         self.sync_workspace();
         self.sync_story();
+        self.sync_play();
         let world = &self.timeline.run().world;
         let seeking = self.state.seeker.is_seeking();
         self.views.follow_cursor();

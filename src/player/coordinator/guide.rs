@@ -1,8 +1,9 @@
 //! Leads through a guided lesson: enters steps, performs their scripts, and pauses at their results.
 
-use crate::link::{GUIDED_VIEW, LESSON_VIEW, ViewState};
+use crate::link::{GUIDED_VIEW, LESSON_VIEW, PLAY_VIEW, ViewState};
 use crate::player::action::{GuideAction, StoryAction};
 use crate::player::parts::{Attempt, AutoplayMove, Guide};
+use crate::player::queries::growth::growing_groups;
 use crate::scenario::lesson::MAX_THINKING_SECONDS;
 use crate::scenario::{Experiment, LessonStep, Screen};
 use crate::scene::Focus;
@@ -83,13 +84,17 @@ impl Player {
     }
 
     /// Starts the lesson if the link that opened this player names only a scenario, or only one of its steps.
-    /// A reader who prefers all controls gets the lesson only from a link to a step.
+    /// A reader who prefers all controls gets the lesson only from a link to a step. A scenario without a lesson opens in
+    /// Play, with its tools open for that reader.
     pub fn offer_lesson(&mut self, prefers_all_controls: bool) {
         if self.is_pristine && !self.timeline.document().guided_steps().is_empty() {
             self.guide.is_focused = !prefers_all_controls || self.has_step_link;
             if self.guide.is_focused {
                 self.enter_step(self.lesson.step(), None, &[]);
             }
+            self.play.is_calm = !prefers_all_controls;
+        } else if self.is_pristine && !prefers_all_controls {
+            self.prefer_calm();
         }
     }
 
@@ -99,6 +104,7 @@ impl Player {
         if has_view(GUIDED_VIEW) || has_view(LESSON_VIEW) {
             self.timeline.observe_step(self.lesson.step());
             self.guide.is_focused = has_view(GUIDED_VIEW);
+            self.play.is_calm = self.guide.is_focused;
             if display.speed.is_none() {
                 self.dispatch_story(StoryAction::AutoSpeed);
             }
@@ -108,8 +114,11 @@ impl Player {
         }
     }
 
-    /// Returns the name under which a link marks the run as the experiment of its step.
-    pub(super) fn guide_view_name(&self) -> Option<&'static str> {
+    /// Returns the name under which a link marks the run as that of Play, or as the experiment of its step.
+    pub(super) fn mode_view_name(&self) -> Option<&'static str> {
+        if self.is_calm() {
+            return Some(PLAY_VIEW);
+        }
         self.guided_step().map(|_| if self.is_guided() { GUIDED_VIEW } else { LESSON_VIEW })
     }
 
@@ -128,6 +137,7 @@ impl Player {
             self.previous_run = Some(self.save_run());
         }
         let is_holding = step.starts_paused() || self.view().reduced_motion || start.pause_at == Some(step.start());
+        self.guide.is_focused |= self.is_in_play();
         self.baseline = None;
         self.is_pristine = false;
         self.install_timeline(start.timeline);
@@ -150,7 +160,7 @@ impl Player {
     }
 
     /// Hands the run to the reader: from here on, the lesson does not act on it, pause it or grade it.
-    fn leave_step(&mut self) {
+    pub(super) fn leave_step(&mut self) {
         self.guide.is_focused = false;
         if self.guided_step().is_some() {
             self.guide.end();
@@ -165,6 +175,7 @@ impl Player {
         match (action, step) {
             (GuideAction::Focus(is_focused), step) => {
                 self.guide.is_focused = is_focused;
+                self.play.is_calm = is_focused;
                 if is_focused {
                     self.pin(None);
                     if step.is_none() {
@@ -173,7 +184,11 @@ impl Player {
                 }
                 self.sync();
             }
-            (GuideAction::Leave, _) => self.leave_step(),
+            (GuideAction::Leave, _) => {
+                self.play.is_calm = false;
+                self.leave_step();
+            }
+            (GuideAction::Play, _) => self.enter_play(),
             (GuideAction::OnlyPanel(index), _) => {
                 self.guide.only_panel = index.filter(|index| *index < self.step_panels().len());
             }
@@ -336,6 +351,10 @@ impl Player {
         if screen.is_some() && self.timeline.run().experiment().is_some_and(is_planned) {
             self.state.announcer.skip_violations(&self.timeline);
         }
-        self.viewport.set_focus(Focus { hidden, stacked, respaces, ..Focus::default() });
+        let focus = match self.is_in_play() {
+            true => self.viewport.focus_for_play(&self.timeline.run().world, growing_groups(self.timeline.run())),
+            false => Focus { hidden, stacked, respaces, ..Focus::default() },
+        };
+        self.viewport.set_focus(focus);
     }
 }

@@ -1,7 +1,8 @@
 //! [`Player`] owns the parts and sequences the changes that involve more than one of them.
 //!
 //! This file holds its accessors. `open` creates players, `replace` switches a player to another run, `dispatch` routes
-//! actions, and `frame` advances time. `compare` manages the pinned run, `guide` leads through a lesson, and `design` turns canvas gestures into edits.
+//! actions, and `frame` advances time. `compare` manages the pinned run, `guide` leads through a lesson, `play` measures
+//! what the user does outside one, and `design` turns canvas gestures into edits.
 
 mod code;
 mod compare;
@@ -14,6 +15,7 @@ mod findings;
 mod frame;
 mod guide;
 mod open;
+mod play;
 mod replace;
 mod run_state;
 mod share_step;
@@ -51,7 +53,7 @@ use super::host::status::{self, EmbedStatus};
 use super::import::FetchedCatalog;
 use super::parts::{
     Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, Clock, EditorSession, Guide, LessonProgress, LinkedViews,
-    Narrator, Notice, Notices, SearchSession, Viewport, Workspace, user_actions,
+    Narrator, Notice, Notices, Play, SearchSession, Viewport, Workspace, user_actions,
 };
 use super::queries;
 use super::queries::step_panels::{PanelPlace, StepPanels};
@@ -72,6 +74,7 @@ pub struct Player {
     views: LinkedViews,
     lesson: LessonProgress,
     guide: Guide,
+    play: Play,
     narrator: Narrator,
     workspace: Workspace,
     clock: Option<Clock>,
@@ -479,7 +482,7 @@ impl Player {
             &self.lesson,
             &self.state.bookmarks,
         );
-        let views = display.views.into_iter().chain(self.guide_view_name().map(str::to_owned)).collect();
+        let views = display.views.into_iter().chain(self.mode_view_name().map(str::to_owned)).collect();
         ViewState { pinned: self.pinned().map(link::BaselineRun::from_timeline), views, ..display }
     }
 

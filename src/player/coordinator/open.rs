@@ -186,6 +186,9 @@ impl Player {
         for note in &link.notes {
             player.notices.info(note);
         }
+        if player.restore_play(link) {
+            return Ok(player);
+        }
         if link.shown.from.is_some() {
             player.state.playback.set_playing(true);
         }
@@ -208,6 +211,7 @@ impl Player {
             views: LinkedViews::default(),
             lesson: LessonProgress::default(),
             guide: Guide::default(),
+            play: Default::default(),
             narrator: Default::default(),
             workspace: Workspace::default(),
             clock: None,

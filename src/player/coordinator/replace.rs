@@ -22,6 +22,7 @@ impl Player {
         self.workspace.is_focused = previous.workspace.is_focused;
         self.views.inherit_open(previous.views);
         self.viewport.inherit_canvas(&previous.viewport, &self.timeline.run().world);
+        self.inherit_play(&previous.play);
     }
 
     /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible
@@ -32,7 +33,11 @@ impl Player {
         let player = Player::from_decoded_link(&link, true).map_err(|error| error.told)?;
         let same_scenario = player.timeline.document() == self.timeline.document();
         let visible = self.view().only.clone();
+        let is_in_play = self.is_in_play();
         self.replace_with(player);
+        if is_in_play {
+            self.enter_play();
+        }
         if keeps_auto_speed {
             self.state.playback.set_automatic();
         }
@@ -50,7 +55,11 @@ impl Player {
         // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
         let previous = if self.state.is_modified { Some(self.save_run()) } else { self.previous_run.take() };
         let is_guided = self.is_guided() || self.is_coding();
+        let is_in_play = self.is_in_play();
         self.replace_with(player);
+        if is_in_play && self.can_play() {
+            self.start_play();
+        }
         if is_guided {
             // The browser's Back button leads to the previous lesson.
             self.offer_lesson(false);
@@ -63,6 +72,9 @@ impl Player {
     pub(super) fn restart(&mut self) {
         if self.guided_step().is_some() {
             return self.dispatch_guide(GuideAction::Again);
+        }
+        if self.is_calm() {
+            return self.start_play();
         }
         match self.timeline.document().is_design() {
             true => self.timeline.seek(Cursor { at: Time::ZERO, steps: Some(0) }),
@@ -226,6 +238,7 @@ impl Player {
         timeline.inherit_revisions(&self.timeline);
         self.timeline = timeline;
         self.narrator = Default::default();
+        self.play.reset();
         self.workspace.result = RunResult::default();
         self.share_snapshot_budget();
         self.breakpoints.move_to(&mut self.timeline);

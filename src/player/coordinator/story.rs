@@ -146,7 +146,10 @@ impl Player {
             Some(_) => {}
         }
         let step = self.guided_step().filter(|_| self.is_guided());
-        let cards = step.and_then(|step| step.story.as_ref()?.cards.clone());
+        let cards = match self.is_in_play() {
+            true => self.default_subject(),
+            false => step.and_then(|step| step.story.as_ref()?.cards.clone()),
+        };
         let has_captions = step.is_some_and(|step| step.result.is_some());
         self.viewport.set_featured(self.experiment_story().map(|story| story.nodes()).unwrap_or_default());
         self.viewport.set_story(cards, has_captions, self.narrator.request.is_some(), &self.timeline);
@@ -302,7 +305,13 @@ impl Player {
                     None => RequestPick::Violation(cause, violation.node, violation.at),
                 });
             }
-            StoryAction::StopFollowing => self.narrator.request = None,
+            StoryAction::FollowRecord(record, at) => self.follow(RequestPick::Record(record, at)),
+            StoryAction::StopFollowing => {
+                self.narrator.request = None;
+                if self.is_calm() {
+                    self.state.playback.play_forward(&mut self.timeline);
+                }
+            }
             StoryAction::WatchAgain => self.watch_again(),
             StoryAction::SkipToResult => {
                 self.narrator.is_skipping = true;

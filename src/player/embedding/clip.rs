@@ -40,11 +40,19 @@ impl EmbedOptions {
         Some(EmbedOptions { form, runs, light, links, is_question: true, ..EmbedOptions::new(player) })
     }
 
+    /// Returns these options for Play, from the cursor on, in place of a clip.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn playing(&self, player: &Player) -> EmbedOptions {
+        let EmbedOptions { form, runs, light, height, .. } = *self;
+        EmbedOptions { form, runs, light, height, is_play: true, ..EmbedOptions::new(player) }
+    }
+
     /// Returns whether the snippet can have a poster, and the site has none of this embed.
     pub(crate) fn needs_poster(&self) -> bool {
         let is_plain = self.builtin_name.as_ref().is_some_and(|name| self.link().strip_prefix("1.") == Some(name));
         self.form != SnippetFormat::Frame
             && !self.is_question
+            && !self.is_play
             && (!is_plain || self.end.is_some() || self.content != EmbedContent::Canvas)
     }
 

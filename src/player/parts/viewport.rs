@@ -90,6 +90,7 @@ impl Viewport {
         let mut copy = Viewport { view, auto_fit: self.auto_fit || refit, bottleneck_age: None, ..self.clone() };
         copy.staging.covered = 0.0;
         copy.poster = None;
+        copy.focus.openings.clear();
         copy
     }
 
@@ -455,6 +456,19 @@ impl Viewport {
     #[cfg(not(target_arch = "wasm32"))]
     pub fn focus(&mut self, hidden: Vec<u32>, stacked: Vec<u32>) {
         self.set_focus(Focus { hidden, stacked, ..Focus::default() });
+    }
+
+    /// Returns the focus of Play, in which these groups keep a place for another node if the layout has room for one.
+    pub fn focus_for_play(&self, world: &World, mut openings: Vec<u32>) -> Focus {
+        let focus = self.stacking.focus(world);
+        let has_slots = !matches!(self.plan.layout, LayoutKind::Force | LayoutKind::Map) && !self.layout.has_lanes();
+        openings.retain(|template| has_slots && !focus.stacks(*template));
+        Focus { respaces: true, openings, ..focus }
+    }
+
+    /// Returns the template and the position in pixels of each place that a group keeps for another node.
+    pub fn openings(&self) -> impl Iterator<Item = (u32, Point)> {
+        self.layout.openings().iter().map(|(template, at)| (*template, self.view.to_screen(*at)))
     }
 
     /// Changes which groups the layout hides and stacks, and whether it respaces.

@@ -1,5 +1,6 @@
 //! Pure functions of a timeline, shared by the parts, the panels and the exports.
 
+pub mod answer;
 pub mod breakpoints;
 pub mod charts;
 pub mod comparison;
@@ -9,6 +10,7 @@ pub mod error_chart;
 pub mod evidence;
 pub mod explanation;
 mod finished_requests;
+pub mod growth;
 pub mod hidden_lines;
 pub mod incident;
 pub mod losses;

@@ -19,6 +19,8 @@ pub(crate) struct Focus {
     pub respaces: bool,
     /// The removed nodes that keep a place although the layout respaces, with their templates. A story points at them.
     pub departed: Vec<(NodeId, u32)>,
+    /// The groups that keep a free place after their last member. The layout must respace.
+    pub openings: Vec<u32>,
 }
 
 /// A design stacks a group with more replicas than this, and all groups once it has more nodes than that.
@@ -61,7 +63,7 @@ impl Focus {
         match () {
             () if self.hides(template) => 0,
             () if self.stacks(template) => members.min(1),
-            () => members,
+            () => members + usize::from(self.openings.contains(&template)),
         }
     }
 

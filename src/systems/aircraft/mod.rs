@@ -6,6 +6,7 @@ mod actuator;
 mod airframe;
 mod check;
 mod flight_computer;
+mod health;
 mod lane;
 mod names;
 pub mod protocol;

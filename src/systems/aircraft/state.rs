@@ -21,6 +21,8 @@ pub(super) const VIEW: StateView = StateView {
     message_label,
     observers: || vec![Box::new(Sampler(sample_pitch))],
     subjects: SUBJECTS,
+    default_subject: Some("control-loop"),
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

@@ -4,6 +4,7 @@
 
 mod brain;
 mod check;
+mod health;
 mod heart;
 mod icons;
 mod lungs;

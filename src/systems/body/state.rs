@@ -19,6 +19,8 @@ pub(super) const VIEW: StateView = StateView {
     message_hue,
     observers: || vec![Box::new(Sampler(subject::sample_levels))],
     subjects: subject::SUBJECTS,
+    default_subject: Some("breathing"),
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

@@ -3,6 +3,7 @@
 //! The check verifies that two towers share a call only briefly and that paging finds every reachable idle phone.
 
 mod check;
+mod health;
 mod mobile_core;
 mod names;
 mod phone;

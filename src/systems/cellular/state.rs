@@ -12,7 +12,14 @@ use super::protocol::{CellularEvent, TOWER_SPACING};
 use super::subject::{SUBJECTS, is_ping_pong};
 use super::tower::Tower;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: SUBJECTS,
+    default_subject: Some("channels"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 const CENTER: (f32, f32) = (0.5, 0.5);
 const ROAD_RADIUS: f32 = 0.31;

@@ -1,6 +1,7 @@
 //! Chain replication (van Renesse and Schneider, 2004), with a master that reconfigures the chain.
 
 mod check;
+mod health;
 mod master;
 mod node;
 pub mod protocol;

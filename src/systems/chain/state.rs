@@ -18,6 +18,8 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     observers: || vec![Box::new(SkippedUpdates::default())],
     subjects: SUBJECTS,
+    default_subject: Some("chain-values"),
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

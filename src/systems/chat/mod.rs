@@ -10,6 +10,7 @@ mod cost;
 mod database;
 pub mod delivery;
 mod gateway;
+mod health;
 mod names;
 pub mod primary_backup;
 pub mod protocol;

@@ -14,7 +14,14 @@ use super::database::Database;
 use super::primary_backup::Role;
 use super::sender::Sender;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: &[super::subject::PHONES], ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: &[super::subject::PHONES],
+    default_subject: Some("phones"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 /// A client's screen, with the message that each bubble shows.
 pub(super) type Phone = (ChatScreen, Vec<Option<ItemId>>);

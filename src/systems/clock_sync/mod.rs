@@ -4,6 +4,7 @@
 
 mod check;
 mod client;
+mod health;
 mod names;
 mod observer;
 pub mod protocol;

@@ -16,6 +16,8 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     observers: || vec![Box::new(Sampler(sample_offset))],
     subjects: super::subject::SUBJECTS,
+    default_subject: Some("clock-readings"),
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

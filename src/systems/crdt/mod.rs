@@ -3,6 +3,7 @@
 //! Replicas that have the same updates have the same state (strong eventual consistency).
 
 mod check;
+mod health;
 mod names;
 pub mod protocol;
 mod replica;

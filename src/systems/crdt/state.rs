@@ -7,7 +7,14 @@ use crate::sim::{NodeId, Time, fixed};
 use super::protocol::{CounterMerge, State};
 use super::replica::CrdtReplica;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: super::subject::SUBJECTS,
+    default_subject: Some("likes"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let replicas = scope.all::<CrdtReplica>();

@@ -2,6 +2,7 @@
 
 mod check;
 mod elector;
+mod health;
 pub mod protocol;
 mod state;
 mod subject;

@@ -8,7 +8,14 @@ use super::elector::{Elector, LEADER_TIMEOUT_TIMER};
 use super::protocol::{Algorithm, Phase};
 use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: SUBJECTS,
+    default_subject: Some("election-roles"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let nodes = scope.all::<Elector>();

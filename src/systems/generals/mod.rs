@@ -2,6 +2,7 @@
 
 mod check;
 mod general;
+mod health;
 mod names;
 pub mod protocol;
 mod state;

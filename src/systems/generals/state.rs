@@ -11,7 +11,14 @@ use super::general::General;
 use super::protocol::{GeneralsEvent, Message as OrderMessage, Order, order_name};
 use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: SUBJECTS,
+    default_subject: Some("generals-orders"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 pub(super) fn hue(order: Order) -> Hue {
     Hue::Series(u8::from(!order))

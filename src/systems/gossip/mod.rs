@@ -3,6 +3,7 @@
 //! The check verifies that replicas converge and that deleted items do not reappear.
 
 mod check;
+mod health;
 mod names;
 mod peer;
 pub mod protocol;

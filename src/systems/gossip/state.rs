@@ -10,7 +10,14 @@ use crate::sim::Time;
 use super::peer::Peer;
 use super::protocol::{Entry, GossipEvent};
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: super::subject::SUBJECTS,
+    default_subject: Some("update"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 /// Peers that are further from the origin share the last row.
 const MAX_HOPS: u32 = 5;

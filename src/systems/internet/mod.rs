@@ -5,6 +5,7 @@
 mod check_routes;
 mod check_streams;
 pub mod distance_vector;
+mod health;
 mod host;
 pub mod link_state;
 mod names;

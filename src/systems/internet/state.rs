@@ -12,8 +12,14 @@ use super::protocol::NetworkEvent;
 use super::router::{Router, RoutingState};
 use super::subject::{DELIVERY_TRACK, SUBJECTS};
 
-pub(super) const VIEW: StateView =
-    StateView { panels, observers: || vec![Box::new(Sampler(sample))], subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    observers: || vec![Box::new(Sampler(sample))],
+    subjects: SUBJECTS,
+    default_subject: Some("route-to-server"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 /// The number of destinations and of senders that are shown.
 const MAX_HOSTS: usize = 6;

@@ -4,6 +4,7 @@
 //! linearizability check.
 
 mod client;
+mod health;
 mod names;
 mod state;
 mod store;

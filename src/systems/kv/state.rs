@@ -16,6 +16,7 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     observers: || vec![Box::new(Clients::default())],
     subjects: super::subject::SUBJECTS,
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

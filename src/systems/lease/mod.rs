@@ -7,6 +7,7 @@ mod box_office;
 mod buyer;
 mod check;
 mod cost;
+mod health;
 mod lock_service;
 mod names;
 pub mod protocol;

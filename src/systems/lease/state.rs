@@ -12,7 +12,14 @@ use super::buyer::{Buyer, Phase};
 use super::lock_service::{LEASE_EXPIRY_TIMER, LockService};
 use super::protocol::{Guard, LeaseEvent, Message as LeaseMessage};
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: super::subject::SUBJECTS,
+    default_subject: Some("tickets"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 const WINDOW: Micros = Micros::secs(8);
 

@@ -6,6 +6,7 @@
 mod broker;
 mod check;
 mod consumer;
+mod health;
 mod names;
 mod presets;
 mod producer;

@@ -24,6 +24,8 @@ pub(super) const VIEW: StateView = StateView {
     },
     observers: || vec![Box::new(Progress::default())],
     subjects: super::subject::SUBJECTS,
+    default_subject: Some("log-records"),
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

@@ -8,6 +8,7 @@ mod check_clocks;
 mod check_snapshot;
 pub mod clocks;
 mod finding;
+mod health;
 mod names;
 pub mod protocol;
 mod state;

@@ -9,7 +9,14 @@ use crate::sim::{Micros, NodeId, SortedMap, Time};
 use super::branch::Branch;
 use super::protocol::BankEvent;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: super::subject::SUBJECTS,
+    default_subject: Some("money"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 const WINDOW: Micros = Micros::secs(3);
 

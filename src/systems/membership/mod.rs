@@ -3,6 +3,7 @@
 //! The `membership` check verifies time-bounded completeness and accuracy for all three.
 
 mod check;
+mod health;
 pub mod heartbeats;
 mod member;
 mod names;

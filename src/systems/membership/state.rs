@@ -9,9 +9,16 @@ use crate::sim::{NodeId, Status, Time};
 use super::member::{DetectorKind, Member, RunningDetector};
 use super::swim::MemberStatus;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: super::subject::SUBJECTS,
+    default_subject: Some("silence"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
-fn belief(observer: &Instance<Member>, subject: NodeId) -> Option<MemberStatus> {
+pub(super) fn belief(observer: &Instance<Member>, subject: NodeId) -> Option<MemberStatus> {
     match observer.state?.running.as_ref()? {
         RunningDetector::Swim(swim) => swim.list().get(subject).map(|update| update.standing),
         RunningDetector::Heartbeats(heartbeats) => heartbeats.peers.get(&subject).map(|peer| peer.update.standing),

@@ -2,6 +2,7 @@
 //!
 //! Replicas that can reach each other converge. The gossip system's check verifies this.
 
+mod health;
 mod names;
 pub mod protocol;
 mod replica;

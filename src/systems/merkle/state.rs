@@ -9,7 +9,14 @@ use crate::sim::Time;
 use super::replica::MerkleReplica;
 use super::tree::Tree;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: super::subject::SUBJECTS,
+    default_subject: Some("merkle-keys"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 /// The number of levels below the root that are drawn with their hashes.
 const LABELED_LEVELS: u32 = 3;

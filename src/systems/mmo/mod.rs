@@ -5,6 +5,7 @@
 mod check;
 pub mod game;
 pub mod handover;
+mod health;
 mod names;
 mod player;
 mod state;

@@ -13,7 +13,14 @@ use super::player::Player;
 use super::subject::{SUBJECTS, characters};
 use super::zone_server::ZoneServer;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: SUBJECTS,
+    default_subject: Some("tick-work"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 /// The share of the height above the world, where the zone servers are.
 const HEADER_HEIGHT: f32 = 0.26;

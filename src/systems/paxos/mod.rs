@@ -1,6 +1,7 @@
 //! Multi-Paxos (Lamport, 1998 and 2001), replicating a key-value store.
 
 mod check;
+mod health;
 mod names;
 mod node;
 pub mod protocol;

@@ -10,7 +10,14 @@ use super::node::PaxosNode;
 use super::protocol::{Ballot, Phase};
 use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: SUBJECTS,
+    default_subject: Some("paxos-lists"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 pub(super) fn accepted<'a>(paxos: &Instance<'a, PaxosNode>) -> &'a SortedMap<u64, (Ballot, Command)> {
     paxos.state.map_or(&paxos.disk.accepted, |state| state.server.accepted())

@@ -3,6 +3,7 @@
 mod check;
 mod client;
 mod cost;
+mod health;
 mod names;
 pub mod protocol;
 mod replica;

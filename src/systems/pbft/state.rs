@@ -11,7 +11,14 @@ use super::protocol::{ByzantineBehavior, PersistentState};
 use super::replica::PbftReplica;
 use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: SUBJECTS,
+    default_subject: Some("pbft-roles"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 pub(super) fn persistent_state<'a>(replica: &Instance<'a, PbftReplica>) -> &'a PersistentState {
     replica.state.map_or(&replica.disk.0, |state| state.replica.persistent_state())

@@ -1,6 +1,7 @@
 //! Primary-backup replication of a key-value store: synchronous, semi-synchronous or asynchronous.
 
 mod check;
+mod health;
 mod names;
 pub mod protocol;
 mod replica;

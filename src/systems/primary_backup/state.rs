@@ -9,7 +9,14 @@ use super::protocol::Role;
 use super::replica::KvReplica;
 use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: SUBJECTS,
+    default_subject: Some("backup-roles"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let replicas = scope.all::<KvReplica>();

@@ -6,6 +6,7 @@ mod advice;
 mod broker;
 mod check;
 mod consumer;
+mod health;
 mod ledger;
 mod names;
 mod presets;

@@ -20,6 +20,8 @@ pub(super) const VIEW: StateView = StateView {
     },
     jobs_in_progress: super::consumer::jobs_in_progress,
     subjects: super::subject::SUBJECTS,
+    default_subject: Some("queued-messages"),
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

@@ -21,6 +21,7 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     observers: || vec![Box::new(Operations::default())],
     subjects: super::subject::SUBJECTS,
+    default_subject: Some("stored-versions"),
     ..StateView::NONE
 };
 

@@ -1,6 +1,7 @@
 //! Raft (Ongaro and Ousterhout, 2014), replicating a key-value store and the chat history.
 
 mod check;
+mod health;
 mod names;
 mod node;
 pub mod protocol;

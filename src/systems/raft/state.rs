@@ -13,7 +13,14 @@ use super::node::{ELECTION_TIMEOUT_TIMER, RaftNode};
 use super::protocol::{Entry, Log, Message as Raft, Role};
 use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: SUBJECTS,
+    default_subject: Some("raft-entries"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 pub(super) fn term_hue(term: u64) -> Hue {
     Hue::nth(term.saturating_sub(1))

@@ -2,6 +2,7 @@
 
 mod check;
 mod coordinator;
+mod health;
 mod names;
 pub mod protocol;
 mod service;

@@ -8,7 +8,14 @@ use super::coordinator::{SAGAS_PER_INCARNATION, SagaCoordinator};
 use super::protocol::{SagaId, StepOutcome};
 use super::service::SagaService;
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: super::subject::SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: super::subject::SUBJECTS,
+    default_subject: Some("trip"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 const DISPLAYED_SAGAS: usize = 6;
 

@@ -17,6 +17,7 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     subjects: super::subject::SUBJECTS,
     observers: || vec![Box::new(Sampler(count_instances))],
+    default_subject: Some("cores"),
     ..StateView::NONE
 };
 

@@ -5,6 +5,7 @@
 mod callers;
 mod check;
 mod exchange;
+mod health;
 mod names;
 pub mod protocol;
 mod state;

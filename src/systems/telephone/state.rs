@@ -11,8 +11,14 @@ use super::exchange::Exchange;
 use super::protocol::CallEvent;
 use super::subject::SUBJECTS;
 
-pub(super) const VIEW: StateView =
-    StateView { panels, observers: || vec![Box::new(Sampler(count_calls))], subjects: SUBJECTS, ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    observers: || vec![Box::new(Sampler(count_calls))],
+    subjects: SUBJECTS,
+    default_subject: Some("circuits"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 const CONNECTED: [&str; 2] = ["connected", "mass connected"];
 const BLOCKED: [&str; 2] = ["blocked", "mass blocked"];

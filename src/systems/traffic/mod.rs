@@ -7,6 +7,7 @@ mod client_history;
 mod database;
 pub(crate) mod dependencies;
 mod generator;
+mod health;
 mod load_balancer;
 mod names;
 mod presets;

@@ -3,6 +3,7 @@
 mod caches;
 mod databases;
 mod load;
+mod overview;
 mod requests;
 mod shards;
 mod subjects;
@@ -31,6 +32,8 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     subjects: subjects::SUBJECTS,
     observers: || vec![Box::new(Sampler(count_requests)), Box::new(tail::RecentCalls::default())],
+    default_subject: Some("overview"),
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

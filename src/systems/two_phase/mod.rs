@@ -3,6 +3,7 @@
 mod check;
 mod coordinator;
 mod cost;
+mod health;
 mod names;
 mod participant;
 pub mod protocol;

@@ -10,7 +10,14 @@ use super::coordinator::TxCoordinator;
 use super::participant::TxParticipant;
 use super::protocol::{Step, TwoPhaseEvent, TxId};
 
-pub(super) const VIEW: StateView = StateView { panels, badge, subjects: &[super::subject::MONEY], ..StateView::NONE };
+pub(super) const VIEW: StateView = StateView {
+    panels,
+    badge,
+    subjects: &[super::subject::MONEY],
+    default_subject: Some("money"),
+    health: &super::health::HEALTH,
+    ..StateView::NONE
+};
 
 const WINDOW: Micros = Micros::secs(4);
 

@@ -4,6 +4,7 @@
 
 mod check;
 pub(super) mod check_state;
+mod health;
 mod names;
 mod outputs;
 pub mod protocol;

@@ -18,6 +18,8 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     observers: || vec![Box::new(Sampler(sample_values)), Box::new(Outputs::default())],
     subjects: super::subject::SUBJECTS,
+    default_subject: Some("votes"),
+    health: &super::health::HEALTH,
     ..StateView::NONE
 };
 

@@ -14,6 +14,7 @@ use super::dock::Dock;
 use super::guide::{Evidence, GuidedStep};
 use super::notices::Hint;
 use super::overlays::EmbedOverlays;
+use super::play::{Answer, Health, PlayControls};
 use super::stage::{EmbedStage, Stage};
 use super::state_view::StateView;
 use super::timeline::CompactTimeline;
@@ -79,6 +80,26 @@ pub fn EmbeddedStep() -> Html {
             <CompactTimeline />
             <OpenInApp />
             <EmbedOverlays><Hint /></EmbedOverlays>
+        </figure>
+    }
+}
+
+/// Play, for an article whose readers kill and add nodes.
+#[component]
+pub fn EmbeddedPlay() -> Html {
+    let lang = use_language();
+    let document = use_session_handle().player().timeline().document().clone();
+    use_focus_recovery();
+    use_document_theme();
+
+    html! {
+        <figure class="page calm embedded-play">
+            <h1 class="unseen">{ lang.text(&document.title) }</h1>
+            <Health />
+            <Stage embed=true />
+            <Answer />
+            <PlayControls><OpenInApp /></PlayControls>
+            <EmbedOverlays />
         </figure>
     }
 }

@@ -13,7 +13,7 @@ use crate::ui::hooks::{
 };
 
 use super::code::WorkspaceSwitch;
-use super::guide::ModeSwitch;
+use super::play::ToolsButton;
 use super::verdict::Verdict;
 use super::widgets::{Button, use_controlled_select};
 
@@ -60,7 +60,6 @@ pub fn Header() -> Html {
             <Button id="search" class="command" text="Search" title="Find a scenario" onclick={overlay.open_callback(Overlay::Search)} />
             <Verdict />
             <span class="grow" />
-            <ModeSwitch />
             <WorkspaceSwitch />
             <Button
                 class="fold"
@@ -107,6 +106,7 @@ pub fn Header() -> Html {
             >
                 { "⋯" }
             </button>
+            <ToolsButton />
             <Button id="share" class="share" onclick={overlay.open_callback(Overlay::Share)}>
                 { lang.text("Share") }
             </Button>
@@ -116,13 +116,13 @@ pub fn Header() -> Html {
 
 /// The open scenario.
 #[derive(Properties, PartialEq)]
-struct ScenarioPickerProps {
-    name: AttrValue,
-    title: AttrValue,
+pub struct ScenarioPickerProps {
+    pub name: AttrValue,
+    pub title: AttrValue,
 }
 
 #[component]
-fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
+pub fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let select = use_node_ref();

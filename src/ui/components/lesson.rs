@@ -3,14 +3,15 @@
 use yew::prelude::*;
 
 use crate::player::{
-    Action, CompareAction, Player, StepModel, TaskModel, lesson_steps, step_comparison, step_parameters,
+    Action, CompareAction, GuideAction, Player, StepModel, TaskModel, lesson_steps, step_comparison, step_parameters,
 };
 use crate::scenario::{course, paper, title};
 use crate::ui::hooks::{
     LayoutAction, use_document, use_language, use_layout, use_selector, use_session, use_session_handle,
 };
+use crate::ui::services::remember_mode;
 
-use super::guide::{GuidedStep, ModeSwitch};
+use super::guide::GuidedStep;
 use super::widgets::{Button, Parameters, Prose};
 
 #[component]
@@ -45,10 +46,22 @@ fn Invitation() -> Html {
             <h2>{ lang.text(&document.title) }</h2>
             <p>{ lang.text(&document.summary) }</p>
             <Button id="start-lesson" class="invitation" {text} onclick={session.callback(Action::Step(step))} />
-            <p class="ways"><ModeSwitch id="lesson-mode" /></p>
+            <p class="ways"><LessonOnly /></p>
             <Simplifications />
         </div>
     }
+}
+
+/// Closes the tools, and shows only what the lesson's step needs. Renders nothing unless the lesson is guided.
+#[component]
+fn LessonOnly() -> Html {
+    let session = use_session_handle();
+    let is_offered = !use_document().guided_steps().is_empty();
+    let onclick = session.callback_with(|_| {
+        remember_mode(true);
+        Action::Guide(GuideAction::Focus(true))
+    });
+    html! { if is_offered { <Button id="lesson-mode" text="Lesson only" title="Show only what the lesson's step needs" {onclick} /> } }
 }
 
 /// The switches for presenting a lesson to an audience.
@@ -60,7 +73,7 @@ fn Presenting() -> Html {
 
     html! {
         <p class="ways">
-            <ModeSwitch id="lesson-mode" />
+            <LessonOnly />
             <Button
                 id="hands-free"
                 text="▶ Autoplay"

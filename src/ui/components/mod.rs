@@ -18,6 +18,7 @@ mod notices;
 mod open_file;
 mod overlays;
 mod page;
+mod play;
 mod stage;
 mod state_view;
 mod tabs;
@@ -25,6 +26,6 @@ mod timeline;
 mod verdict;
 mod widgets;
 
-pub use embed_page::{EmbedPage, EmbeddedStep};
+pub use embed_page::{EmbedPage, EmbeddedPlay, EmbeddedStep};
 pub use language_offer::LanguageOffer;
 pub use page::Page;

@@ -20,6 +20,7 @@ use super::guide::{Evidence, GuidedHeader};
 use super::header::Header;
 use super::lesson::{Lesson, TaskBar};
 use super::overlays::Overlays;
+use super::play::{Answer, Health, PlayControls, PlayHeader};
 use super::stage::Stage;
 use super::state_view::StateView;
 use super::tabs::Tabs;
@@ -45,6 +46,7 @@ fn PageLayout() -> Html {
     let comparing = use_selector(|player| player.pinned().is_some());
     let guided = use_selector(Player::is_guided);
     let coding = use_selector(Player::is_coding);
+    let calm = use_selector(Player::is_calm);
     let shows_code = use_selector(Player::has_code_panel);
     let is_design = use_selector(|player| player.timeline().document().is_design());
     let stage = use_stage();
@@ -64,6 +66,7 @@ fn PageLayout() -> Html {
         "page",
         (guided || coding).then_some("guided"),
         coding.then_some("coding"),
+        calm.then_some("calm"),
         editing.then_some("building"),
         comparing.then_some("comparing"),
         (!guided && !coding && !editing && !layout.lesson_open).then_some("no-lesson"),
@@ -78,24 +81,28 @@ fn PageLayout() -> Html {
                 <GuidedHeader />
             } else {
                 <Button class="skip" text="Skip to the canvas" onclick={skip_to_canvas} />
-                <Header />
+                if calm { <PlayHeader /> } else { <Header /> }
             }
             if shows_code {
                 <CodeWorkspace />
-            } else {
+            } else if editing || !calm {
                 <aside
                     ref={lesson}
-                    class={classes!("lesson", (!guided).then(|| layout.sheet_class(Tab::Lesson)))}
+                    class={classes!("lesson", (!guided && !calm).then(|| layout.sheet_class(Tab::Lesson)))}
                     aria-label={lang.attr("Lesson")}
                 >
                     if editing { <Editor /> } else if is_design { <DesignSummary /> } else { <Lesson /> }
                 </aside>
             }
             if comparing { <PinnedRun /> }
+            if calm { <Health /> }
             <Stage />
             if guided {
                 <Evidence />
                 <CompactTimeline />
+            } else if calm {
+                <Answer />
+                <PlayControls />
             } else if coding {
                 <StateView />
                 <CompactTimeline />

@@ -209,7 +209,8 @@ impl StageInput {
 
     fn hit(&self, point: Point, touch: bool) -> Option<Target> {
         let player = self.session.player();
-        let skip_messages = self.stage.tool().is_some() || player.view().wire.is_some() || player.is_designing();
+        let is_drawing = self.stage.tool().is_some() || player.view().wire.is_some() || player.is_designing();
+        let skip_messages = is_drawing || player.is_in_play();
         self.renderer.hit_stage(point, touch, skip_messages)
     }
 

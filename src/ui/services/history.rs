@@ -246,7 +246,7 @@ struct RunVersion {
     action_count: usize,
     seed: u64,
     settings: Vec<(String, Value)>,
-    modes: [bool; 2],
+    modes: [bool; 3],
     paused_at: Option<Time>,
 }
 
@@ -254,14 +254,14 @@ impl RunVersion {
     /// Returns `None` for a run that a plain link leads to.
     fn of(player: &Player) -> Option<RunVersion> {
         let timeline = player.timeline();
-        let is_plain_run =
-            !player.is_modified() && timeline.seed() == timeline.document().seed && player.guided_step().is_none();
+        let has_mode = player.guided_step().is_some() || player.is_in_play();
+        let is_plain_run = !player.is_modified() && timeline.seed() == timeline.document().seed && !has_mode;
         (!is_plain_run && player.untouched_step().is_none() || player.pinned().is_some()).then(|| RunVersion {
             branch: timeline.branch().id,
             action_count: timeline.applied_count(),
             seed: timeline.seed(),
             settings: timeline.settings().to_vec(),
-            modes: [player.is_guided(), player.pinned().is_some()],
+            modes: [player.is_guided(), player.is_in_play(), player.pinned().is_some()],
             paused_at: (!player.playing()).then_some(player.destination()),
         })
     }

@@ -2,17 +2,22 @@
 
 use crate::common::request::Message as Request;
 use crate::model::state::{Bar, Card, CardLine, Hue, Instance, Label, Scope, Subject, format_duration, ratio};
-use crate::model::{ComponentKind, Message, Record, RecordKind};
+use crate::model::{ComponentKind, Message, Node, Record, RecordKind};
 use crate::sim::{Micros, NodeId};
 
 use super::super::cache::Cache;
 use super::super::server::Server;
 use super::load::LONG_QUEUE;
-use super::{requests, shards};
+use super::{overview, requests, shards};
 
 pub const SUBJECTS: &[Subject] = &[
+    Subject { id: "overview", cards: overview::cards, message: requests::message, ..Subject::NONE },
     Subject { id: "copies", cards: copies, message: cache_message, ..Subject::NONE },
-    Subject { id: "load", cards: |scope| scope.all().iter().map(server_card).collect(), ..Subject::NONE },
+    Subject {
+        id: "load",
+        cards: |scope| scope.all::<Server>().iter().map(|server| busy_card(server.node)).collect(),
+        ..Subject::NONE
+    },
     Subject { id: "outcomes", cards: requests::outcomes, message: requests::message, ..Subject::NONE },
     Subject { id: "request-shares", cards: requests::shares, ..Subject::NONE },
     Subject { id: "attempts", message: requests::message, ..Subject::NONE },
@@ -30,7 +35,7 @@ fn copies(scope: &Scope) -> Vec<Card> {
     let database = |server: &Instance<Server>| {
         let is_query = |record: &&Record| record.node == server.id && matches!(record.what, RecordKind::Arrived { .. });
         let queries = scope.records(Micros::secs(1)).filter(is_query).count();
-        server_card(server).headline(tr_count!(queries, "{} query in 1 s", "{} queries in 1 s"))
+        busy_card(server.node).headline(tr_count!(queries, "{} query in 1 s", "{} queries in 1 s"))
     };
     caches.chain(scope.all().iter().map(database)).collect()
 }
@@ -60,13 +65,14 @@ fn cache_card(scope: &Scope, cache: &Instance<Cache>) -> Card {
     card.note(note, Hue::Caution.bad_if(waiting >= LONG_QUEUE))
 }
 
-fn server_card(server: &Instance<Server>) -> Card {
-    let (waiting, cores) = (server.node.queue_len(), server.node.machine.cores);
-    let busy = server.node.occupancy().busy() + server.node.blocked;
+/// Shows the cores that are busy, and the queue.
+pub fn busy_card(node: &Node) -> Card {
+    let (waiting, cores) = (node.queue_len(), node.machine.cores);
+    let busy = node.occupancy().busy() + node.blocked;
     let hue = if busy >= cores { Hue::Caution.bad_if(waiting > 0) } else { Hue::Good };
     let gauge = Bar::new(Label::new(tr!("busy")), ratio(busy.into(), cores.into()), hue, tr!("{busy} of {cores}"));
     let note = if waiting == 0 { String::new() } else { tr!("queue {waiting}") };
-    Card::new(server.id).line(CardLine::Gauge(gauge)).note(note, Hue::Caution.bad_if(waiting >= LONG_QUEUE))
+    Card::new(node.id).line(CardLine::Gauge(gauge)).note(note, Hue::Caution.bad_if(waiting >= LONG_QUEUE))
 }
 
 fn cache_message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {

@@ -21,7 +21,7 @@ use super::widgets::{Button, Parameters, Prose};
 use causes::Causes;
 use challenge::{ActionCount, Hints};
 pub use evidence::Evidence;
-pub use header::{GuidedHeader, ModeSwitch};
+pub use header::GuidedHeader;
 use navigation::{StepFooter, StepPicker};
 use question::{Answers, WrongGuess};
 use summary::Summary;

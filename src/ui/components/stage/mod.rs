@@ -14,6 +14,7 @@ use crate::ui::hooks::{
     use_stage_canvas, use_stage_pointer,
 };
 
+use super::play::{AddButtons, Alarm, DirectActions};
 use super::verdict::Verdict;
 use super::widgets::{Button, SeekProgress};
 use accessibility::{Announcements, NodeButtons};
@@ -26,7 +27,7 @@ const CANVAS_LABEL: &str =
 
 #[derive(Properties, PartialEq)]
 pub struct StageProps {
-    /// Whether it belongs to an embedded lesson step.
+    /// Whether it belongs to an embedded lesson step, or to embedded Play.
     #[prop_or_default]
     pub embed: bool,
 }
@@ -37,17 +38,28 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
     let shortcuts = use_shortcuts(|_| None);
     let guided = use_selector(Player::is_guided);
     let coding = use_selector(Player::is_coding);
+    let calm = use_selector(Player::is_calm);
+    let is_in_play = use_selector(Player::is_in_play);
     let designing = use_selector(Player::is_designing);
     let read_only = use_document().is_recording();
     let has_verdict = use_selector(|player| player.is_guided() && player.screen().is_some_and(|screen| screen.verdict));
     let has_partition = use_selector(|player| {
         player.is_guided() && player.guided_step().is_some_and(|step| step.has_tool(LessonTool::Partition))
     });
-    let cover = match (guided || coding, has_verdict || has_partition) {
+    let cover = match (guided || coding || calm, has_verdict || has_partition) {
         (false, _) => StageCover::AllControls,
         (true, false) => StageCover::Step,
         (true, true) => StageCover::StepWithBar,
     };
+    // Play has no toolbar that could show or end a tool.
+    use_effect_with(calm, {
+        let stage = stage.clone();
+        move |calm| {
+            if *calm && stage.tool().is_some() {
+                stage.toggle_tool(None);
+            }
+        }
+    });
     let wiring = use_selector(|player| player.view().wire.is_some());
     let mode = if wiring { Some("wiring") } else { stage.tool().map(|_| "tooling") };
 
@@ -55,14 +67,24 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
         // In the full app, the page handles shortcuts. An embed handles them only while its stage has the focus.
         <div class={classes!("stage", mode)} onkeydown={embed.then_some(shortcuts.onkeydown)}>
             if guided { <PartitionTool /> }
-            if !embed && !guided && !coding { <Toolbar {wiring} {designing} {read_only} /> }
+            if !embed && !guided && !coding && !calm {
+                <Toolbar {wiring} {designing} {read_only} />
+                <Alarm />
+            }
             <StageCanvas {embed} {cover} />
             <NodeButtons />
             <Announcements {embed} />
             <SeekProgress />
             if mode.is_none() {
                 if guided || !embed { <Callout /> }
-                if guided { <SelectionTools /> } else if !designing { <QuickActions /> }
+                if guided {
+                    <SelectionTools />
+                } else if is_in_play {
+                    <DirectActions />
+                    <AddButtons />
+                } else if !designing {
+                    <QuickActions />
+                }
             }
             if has_verdict { <Verdict /> }
             <super::comparison::SideName side=1 />

@@ -89,7 +89,7 @@ fn slider_control(slider: Slider, value: &Value, value_text: AttrValue, onchange
 }
 
 /// Formats a number or a duration. Checkboxes and lists show their value themselves.
-fn format_value(value: &Value, unit: &str) -> String {
+pub fn format_value(value: &Value, unit: &str) -> String {
     match value {
         // A rate reads "2/s", not "2 1/s".
         Value::Number(_) if unit.starts_with("1/") => format!("{value}{}", &unit[1..]),

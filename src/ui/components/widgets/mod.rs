@@ -11,7 +11,7 @@ mod select;
 
 pub use button::{Button, FormButton};
 pub use dialog::Dialog;
-pub use field::{Field, Parameters};
+pub use field::{Field, Parameters, format_value};
 pub use icon::IconImage;
 pub use prose::{Defined, Prose, family_class, kind_classes};
 pub use seek_progress::SeekProgress;

@@ -33,8 +33,8 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
     let settings = use_state(|| {
         let mut settings = (*start).clone();
         settings.form = SnippetFormat::Element;
-        // On a phone, a step has its panels below its canvas.
-        if session.player().is_guided() && clip.view.is_some() {
+        // On a phone, a step has its panels below its canvas, and Play its answer.
+        if session.player().is_guided() && clip.view.is_some() || session.player().is_in_play() {
             settings.height = Height::High;
         }
         settings
@@ -47,13 +47,21 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
 
     let has_question = session.player().share_question().is_some();
     let has_result = session.player().result_interval().is_some();
-    let is_question = use_state_eq(|| has_question && !has_result && !session.player().is_following());
+    let is_in_play = session.player().is_in_play();
+    // Whether readers answer the step's question or act as in Play, instead of watching a clip.
+    let takes_part = use_state_eq(|| (is_in_play || has_question && !has_result) && !session.player().is_following());
 
     let mut embed = settings.with_links_of(&start);
     embed.end = ending.map(|_| clip.to);
     embed.end_behavior = ending.unwrap_or(EndBehavior::Stop);
     embed.caption.clone_from(&clip.caption);
-    let mut embed = embed.asking(&session.player()).filter(|_| *is_question).unwrap_or(embed);
+    if *takes_part && is_in_play {
+        embed = embed.playing(&session.player());
+    } else if *takes_part {
+        embed = embed.asking(&session.player()).unwrap_or(embed);
+    }
+    let watching = if has_result { "see the result" } else { "watch this run" };
+    let taking_part = if is_in_play { "kill and add nodes" } else { "guess first" };
     let poster_name = embed.needs_poster().then(|| format!("{}-poster.svg", file_stem(&session.player(), clip.from)));
     let poster_url = use_state_eq(String::new);
     // The snippet names only a file that the user has.
@@ -77,18 +85,18 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
     html! {
         <div class="embedding">
             <div class="ways">
-                if has_question {
+                if has_question || is_in_play {
                     <label>
                         <span>{ lang.text("Readers") }</span>
                         <Select<usize>
                             id="embed-question"
-                            options={options([if has_result { "see the result" } else { "watch this run" }, "guess first"].into_iter().enumerate())}
-                            value={usize::from(*is_question)}
-                            onchange={is_question.setter().to_callback().reform(|index: usize| index == 1)}
+                            options={options([watching, taking_part].into_iter().enumerate())}
+                            value={usize::from(*takes_part)}
+                            onchange={takes_part.setter().to_callback().reform(|index: usize| index == 1)}
                         />
                     </label>
                 }
-                if !*is_question {
+                if !*takes_part {
                     <ClipFields {clip} />
                     <label>
                         <span>{ lang.text("Playback") }</span>
@@ -104,8 +112,10 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
                     <summary>{ lang.text("More") }</summary>
                     { choice(lang, "Play", embed.runs, settings.update(|embed, autoplay| embed.runs = autoplay)) }
                     { choice(lang, "Theme", embed.light, settings.update(|embed, theme| embed.light = theme)) }
-                    if !*is_question {
+                    if !*takes_part {
                         { choice(lang, "Controls", embed.controls, settings.update(|embed, set| embed.controls = set)) }
+                    }
+                    if !*takes_part || is_in_play {
                         { choice(lang, "Height (pixels)", embed.height, settings.update(|embed, px| embed.height = px)) }
                     }
                 </details>

@@ -1,0 +1,239 @@
+//! How a run with an action differs from the run without it, over the same samples.
+//!
+//! A pair of values is `[with, without]`. Harm is reported as soon as it is beyond chance. An improvement is reported
+//! only if it is not the result of doing less work: no request fails if none is sent.
+
+use crate::analysis::shift::{Latencies, Shift, is_beyond_chance};
+use crate::model::state::{Indicator, Scale, Signal};
+use crate::sim::{Micros, Time};
+
+use super::instruments::Instruments;
+use super::sample::{Sample, count_within, last, quantile, total};
+
+/// So many events in one run, and none in the other, are no coincidence.
+const MIN_EVENTS: u64 = 5;
+/// The smallest ratios between two median latencies, and between two maximums, that are worth mentioning.
+const MEDIAN_RATIO: f64 = 1.2;
+const MAX_RATIO: f64 = 1.5;
+/// A maximum that is this many times higher is worth mentioning even if only one request has it.
+const OUTLIER_RATIO: f64 = 4.0;
+/// The smallest relative difference between two levels that is worth mentioning.
+const LEVEL_CHANGE: f64 = 0.05;
+/// The number of samples that count as the present.
+pub(super) const RECENT: usize = 3 * Instruments::PER_UNIT;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Statistic {
+    Median,
+    Max,
+}
+
+#[derive(Clone)]
+pub(crate) enum Consequence {
+    /// The violation with this index occurs only with the action.
+    Violation(usize),
+    /// A condition had this problem for about so long.
+    Problem {
+        clause: &'static str,
+        duration: Micros,
+    },
+    /// A condition is back to normal, about so long after the action.
+    Recovery {
+        clause: &'static str,
+        after: Micros,
+    },
+    /// No request has succeeded for so long.
+    Standstill(Micros),
+    /// Requests succeed, and without the action none would.
+    Resumption,
+    /// Of the requests that had `ended` by the last failure, `within` this time of the action, so many failed.
+    Failures {
+        failed: [u64; 2],
+        ended: u64,
+        within: Micros,
+    },
+    /// So many requests have waited for at least `patience`.
+    Stuck {
+        waiting: [u64; 2],
+        patience: Micros,
+    },
+    /// The rate of an indicator since the action, or its level.
+    Level {
+        indicator: &'static Indicator,
+        values: [f64; 2],
+        is_current: bool,
+    },
+    Latency {
+        statistic: Statistic,
+        values: [Micros; 2],
+    },
+    Successes([u64; 2]),
+}
+
+/// Returns the clear differences, most important first.
+pub(super) fn consequences(sides: [&[Sample]; 2], instruments: &Instruments) -> Vec<Consequence> {
+    let Some(first) = sides[0].first() else { return Vec::new() };
+    let start = Time(first.end.0 - instruments.step.0);
+    let comparison = Comparison { sides, totals: sides.map(total), instruments, start };
+    let mut found = Vec::new();
+    let [with, without] = &comparison.totals;
+    if with.violations > without.violations {
+        found.push(Consequence::Violation(without.violations));
+    }
+    for (index, indicator) in instruments.indicators.iter().enumerate() {
+        if let Signal::Condition(_, recovery) = indicator.signal {
+            found.extend(comparison.condition(index, recovery));
+        }
+    }
+    let before_requests = found.len();
+    found.extend(comparison.standstill());
+    found.extend(comparison.failures());
+    found.extend(comparison.stuck());
+    let has_lost_requests = found.len() > before_requests;
+    found.extend(comparison.latency());
+    let before_levels = found.len();
+    for (index, indicator) in instruments.indicators.iter().enumerate() {
+        found.extend(comparison.level(index, indicator));
+    }
+    // That fewer succeed goes without saying if they fail, or if another rate has fallen.
+    if !has_lost_requests && found.len() == before_levels && counts_differ([with.succeeded, without.succeeded]) {
+        found.push(Consequence::Successes([with.succeeded, without.succeeded]));
+    }
+    found
+}
+
+fn counts_differ([a, b]: [u64; 2]) -> bool {
+    let is_clear = matches!(Shift::of_counts([a as f64, b as f64]), Shift::Clear(_));
+    is_clear || a.min(b) == 0 && a.max(b) >= MIN_EVENTS
+}
+
+struct Comparison<'a> {
+    sides: [&'a [Sample]; 2],
+    totals: [Sample; 2],
+    instruments: &'a Instruments,
+    start: Time,
+}
+
+impl Comparison<'_> {
+    fn duration(&self, samples: usize) -> Micros {
+        Micros(self.instruments.step.0 * samples as u64)
+    }
+
+    /// Returns whether the run with the action gets at least about as much done.
+    fn does_as_much(&self) -> bool {
+        let [with, without] = self.totals.each_ref().map(|total| total.succeeded);
+        with > 0 && (with >= without || !is_beyond_chance(with as f64, without as f64))
+    }
+
+    /// Returns whether two numbers of unwanted events differ in a way that is worth reporting.
+    fn is_notable(&self, [with, without]: [u64; 2]) -> bool {
+        if with > without {
+            return without == 0 || counts_differ([with, without]);
+        }
+        counts_differ([with, without]) && (self.instruments.workloads.is_empty() || self.does_as_much())
+    }
+
+    fn condition(&self, index: usize, recovery: &'static str) -> Option<Consequence> {
+        let problem = |sample: &Sample| sample.points[index].problem();
+        let [with, without] = self.sides;
+        if let Some(clause) = with.iter().rev().find_map(problem) {
+            let [own, other] =
+                self.sides.map(|side| side.iter().filter(|sample| problem(sample) == Some(clause)).count());
+            if 2 * own > 3 * other {
+                return Some(Consequence::Problem { clause, duration: self.duration(own) });
+            }
+        }
+        let troubled = with.iter().rposition(|sample| problem(sample).is_some()).map_or(0, |last| last + 1);
+        let is_cured = troubled < with.len() && without[troubled..].iter().all(|sample| problem(sample).is_some());
+        is_cured.then(|| Consequence::Recovery { clause: recovery, after: self.duration(troubled + 1) })
+    }
+
+    /// Finds the end of one run in which nothing succeeds, although requests do in the other.
+    fn standstill(&self) -> Option<Consequence> {
+        let is_stopped = |own: usize| {
+            let active = self.sides[own].iter().rposition(|sample| sample.succeeded > 0).map_or(0, |last| last + 1);
+            let others = &self.sides[1 - own][active..];
+            others.len() >= Instruments::PER_UNIT
+                && others.iter().map(|sample| sample.succeeded).sum::<u64>() >= MIN_EVENTS
+        };
+        let with = &self.totals[0];
+        if is_stopped(0) {
+            return Some(Consequence::Standstill(with.end.since(with.last_success.unwrap_or(self.start))));
+        }
+        is_stopped(1).then_some(Consequence::Resumption)
+    }
+
+    fn failures(&self) -> Option<Consequence> {
+        let failed = self.totals.each_ref().map(|total| total.failed);
+        if !self.is_notable(failed) {
+            return None;
+        }
+        let with = self.sides[0];
+        let failing = with.iter().rposition(|sample| sample.failed > 0).map_or(0, |last| last + 1);
+        let ended = with[..failing].iter().map(|sample| sample.succeeded + sample.failed).sum();
+        Some(Consequence::Failures { failed, ended, within: self.duration(failing) })
+    }
+
+    fn patience(&self) -> Micros {
+        let slowest = self.totals.iter().filter_map(|total| Some(total.slowest?.latency)).min();
+        self.instruments.patience(slowest.unwrap_or_default())
+    }
+
+    fn stuck_counts(&self) -> [u64; 2] {
+        self.totals.each_ref().map(|total| count_within(&total.waits, self.patience().0..u64::MAX))
+    }
+
+    fn stuck(&self) -> Option<Consequence> {
+        let waiting = self.stuck_counts();
+        self.is_notable(waiting).then(|| Consequence::Stuck { waiting, patience: self.patience() })
+    }
+
+    fn latency(&self) -> Option<Consequence> {
+        let [with, without] = &self.totals;
+        let stuck = self.stuck_counts();
+        // The requests that fail or hang would often have been the slow ones.
+        let may_improve = self.does_as_much() && with.failed + stuck[0] <= without.failed + stuck[1];
+        let is_reportable = |[a, b]: [u64; 2], ratio: f64| {
+            a as f64 >= ratio * b as f64 && a > b || b as f64 >= ratio * a as f64 && b > a && may_improve
+        };
+        let medians = [quantile(&with.latencies, 0.5)?, quantile(&without.latencies, 0.5)?];
+        let [a, b] = [with, without].map(|total| Latencies { answers: total.latencies.clone(), unanswered: 0.0 });
+        if is_reportable(medians, MEDIAN_RATIO) && matches!(Shift::of_quantile([&a, &b], 0.5), Shift::Clear(_)) {
+            return Some(Consequence::Latency { statistic: Statistic::Median, values: medians.map(Micros) });
+        }
+        let maximums = [with.slowest_latency().0, without.slowest_latency().0];
+        let (slower, faster) = if maximums[0] > maximums[1] { (with, without) } else { (without, with) };
+        let outliers = count_within(&slower.latencies, faster.slowest_latency().0 + 1..u64::MAX);
+        let is_clear = match outliers >= MIN_EVENTS {
+            true => is_reportable(maximums, MAX_RATIO),
+            false => maximums[0] > maximums[1] && is_reportable(maximums, OUTLIER_RATIO),
+        };
+        (is_clear && faster.succeeded >= MIN_EVENTS)
+            .then(|| Consequence::Latency { statistic: Statistic::Max, values: maximums.map(Micros) })
+    }
+
+    fn level(&self, index: usize, indicator: &'static Indicator) -> Option<Consequence> {
+        let counts = self.totals.each_ref().map(|total| total.points[index].count);
+        let is_different = match &indicator.signal {
+            Signal::Progress(_) | Signal::Counter(_) => counts_differ(counts),
+            Signal::Errors(_) => self.is_notable(counts),
+            Signal::Mean(_, scale) | Signal::Gauge(_, scale) => return self.mean(index, indicator, scale),
+            Signal::Condition(..) => false,
+        };
+        let seconds = Time(self.duration(self.sides[0].len()).0).seconds();
+        let values = counts.map(|count| count as f64 / seconds);
+        is_different.then_some(Consequence::Level { indicator, values, is_current: false })
+    }
+
+    /// Compares the recent means of a level, or else those since the action.
+    fn mean(&self, index: usize, indicator: &'static Indicator, scale: &Scale) -> Option<Consequence> {
+        let recent = self.sides.map(|side| total(last(side, Instruments::PER_UNIT)));
+        for (totals, is_current) in [(&recent, true), (&self.totals, false)] {
+            let [Some(a), Some(b)] = totals.each_ref().map(|total| total.points[index].mean()) else { continue };
+            if (a - b).abs() >= scale.resolution.max(LEVEL_CHANGE * a.max(b)) {
+                return Some(Consequence::Level { indicator, values: [a, b], is_current });
+            }
+        }
+        None
+    }
+}

@@ -1,0 +1,269 @@
+//! What the latest action did. It is measured against the same run without that action.
+
+use std::mem::discriminant;
+use std::ops::Range;
+use std::rc::Rc;
+
+use crate::model::{Record, RecordKind, World};
+use crate::scenario::SimAction;
+use crate::sim::{Micros, NodeId, Status, Time};
+use crate::timeline::{TimedAction, Timeline};
+
+use super::consequences::{Consequence, RECENT, consequences};
+use super::instruments::Instruments;
+use super::sample::{Request, Sample, last, total};
+use super::track::{Track, is_alike};
+
+/// How long before the action open requests are noted, how long an effect takes at least to settle, and how long it is
+/// measured, in units.
+const LEAD_UNITS: u64 = 8;
+const SETTLING_UNITS: u64 = 6;
+const HORIZON_UNITS: u64 = 60;
+
+/// How far an effect has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) enum Progress {
+    /// The runs still differ, or may yet.
+    #[default]
+    Ongoing,
+    /// The runs have recently been alike.
+    Settled,
+    /// The measurement has ended after so long.
+    Ended(Micros),
+}
+
+/// What became of the node that the action was about.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Mechanism {
+    /// So many of its group's members can reach each other, and the group needs so many.
+    Quorum { connected: usize, members: usize, needed: usize },
+    /// Without the action it would have served nothing, and it served this share of its group's messages.
+    Share(f64),
+    /// The rest of its group served what it did not.
+    TakenOver,
+    /// So many messages to it were lost.
+    Lost(u64),
+    /// So many more calls were retried.
+    Retries(u64),
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Effect {
+    /// The node that the action was about, or that it added.
+    pub node: Option<NodeId>,
+    /// What the clients call a request, in the singular and the plural.
+    pub noun: [&'static str; 2],
+    /// The time since the action that the figures cover.
+    pub measured: Micros,
+    pub progress: Progress,
+    pub consequences: Vec<Consequence>,
+    /// An event that occurs only with the action.
+    pub response: Option<Record>,
+    pub mechanisms: Vec<Mechanism>,
+    /// A request that shows the harm.
+    pub example: Option<Request>,
+}
+
+/// Returns the indices of the last actions before the cursor that the user meant as one: the same thing done to several
+/// nodes at once, or one drag of a slider.
+pub(crate) fn latest_gesture(timeline: &Timeline) -> Range<usize> {
+    let applied = &timeline.actions()[..timeline.applied_count()];
+    // A second of playback.
+    let pause = Micros::from_f64(timeline.document().speed * 1e6);
+    let continues = |before: &TimedAction, next: &TimedAction| match (&before.act, &next.act) {
+        (SimAction::Dial { dial: a, .. }, SimAction::Dial { dial: b, .. })
+        | (SimAction::Set { field: a, .. }, SimAction::Set { field: b, .. }) => {
+            let is_same_target = before.act.user_strings().first() == next.act.user_strings().first();
+            a == b && is_same_target && next.at.since(before.at) <= pause
+        }
+        (SimAction::Kill { .. } | SimAction::Restart { .. }, _) => {
+            before.at == next.at && discriminant(&before.act) == discriminant(&next.act)
+        }
+        _ => false,
+    };
+    let mut first = applied.len().saturating_sub(1);
+    while first > 0 && continues(&applied[first - 1], &applied[first]) {
+        first -= 1;
+    }
+    first..applied.len()
+}
+
+pub(crate) struct EffectStudy {
+    gesture: Range<usize>,
+    at: Time,
+    with: Track,
+    /// It branches off once the other has reached the action.
+    without: Option<Track>,
+}
+
+impl EffectStudy {
+    /// `gesture` must not be empty.
+    pub fn new(timeline: &Timeline, gesture: Range<usize>) -> Option<EffectStudy> {
+        let instruments = Rc::new(Instruments::of(timeline.document()));
+        let at = timeline.actions().get(gesture.start)?.at;
+        let lead = instruments.units(LEAD_UNITS).0.min(at.0) / instruments.step.0 * instruments.step.0;
+        let mut with = Track::new(timeline, instruments, Time(at.0 - lead))?;
+        with.actions.truncate(gesture.end);
+        Some(EffectStudy { gesture, at, with, without: None })
+    }
+
+    pub fn is_about(&self, timeline: &Timeline, gesture: &Range<usize>) -> bool {
+        self.gesture == *gesture && timeline.actions().starts_with(&self.with.actions)
+    }
+
+    /// Takes up to `budget` steps toward a time. Returns whether it has been reached.
+    pub fn advance(&mut self, until: Time, mut budget: u64) -> bool {
+        while self.without.is_none() && self.with.end() < self.at {
+            if !self.with.take_sample(&mut budget) {
+                return false;
+            }
+        }
+        let without = self.without.get_or_insert_with(|| {
+            let with = &mut self.with;
+            with.samples.clear();
+            with.start = self.at;
+            with.watched = subject(&with.actions, &self.gesture, &with.run.world);
+            let mut without = with.clone();
+            without.actions.truncate(self.gesture.start);
+            without
+        });
+        let until = until.min(self.at + without.instruments.units(HORIZON_UNITS));
+        while !without.has_reached(until) {
+            let behind = if self.with.end() <= without.end() { &mut self.with } else { &mut *without };
+            if !behind.take_sample(&mut budget) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Returns the number of samples that the effect at a time is based on.
+    pub fn sample_count(&self, at: Time) -> usize {
+        self.without.as_ref().map_or(0, |without| without.count_until(at))
+    }
+
+    /// Returns the effect up to the timeline's cursor.
+    pub fn effect(&self, timeline: &Timeline) -> Effect {
+        let instruments = &self.with.instruments;
+        let mut effect = Effect { noun: instruments.noun(), ..Effect::default() };
+        let Some(without) = &self.without else { return effect };
+        let count = self.sample_count(timeline.now());
+        let sides = [&self.with.samples[..count], &without.samples[..count]];
+        effect.node = self.with.watched;
+        effect.measured = Micros(instruments.step.0 * count as u64);
+        effect.consequences = consequences(sides, instruments);
+        let recent = consequences(sides.map(|side| last(side, RECENT)), instruments);
+        // A violation stays, but it does not go on.
+        let is_quiet = recent.iter().all(|consequence| matches!(consequence, Consequence::Violation(_)));
+        if effect.measured >= instruments.units(HORIZON_UNITS) {
+            effect.progress = Progress::Ended(effect.measured);
+        } else if is_quiet && effect.measured >= instruments.units(SETTLING_UNITS) {
+            effect.progress = Progress::Settled;
+        }
+        effect.response = response(sides);
+        let totals = sides.map(total);
+        effect.mechanisms.extend(self.quorum(&timeline.run().world));
+        if count >= Instruments::PER_UNIT {
+            effect.mechanisms.extend(self.mechanisms(&totals, &timeline.run().world));
+        }
+        effect.example = effect.consequences.iter().find_map(|consequence| example(consequence, &totals[0]));
+        effect
+    }
+
+    fn action(&self) -> &SimAction {
+        &self.with.actions[self.gesture.end - 1].act
+    }
+
+    fn quorum(&self, world: &World) -> Option<Mechanism> {
+        use SimAction::{Isolate, Kill, Pause, Rejoin, Restart, Resume};
+        if !matches!(
+            self.action(),
+            Kill { .. } | Restart { .. } | Pause { .. } | Resume { .. } | Isolate { .. } | Rejoin { .. }
+        ) {
+            return None;
+        }
+        let node = world.node(self.with.watched?)?;
+        let quorum = self.with.instruments.quorums.iter().find(|quorum| quorum.kind == node.kind)?;
+        let members = world.members(node.template as usize);
+        // After a change of membership, only the protocol knows which nodes count.
+        let initial = self.with.run.document().groups.get(node.template as usize)?.count;
+        let is_initial = |id: &NodeId| world.node(*id).is_some_and(|member| member.seat < initial);
+        if members.len() != initial as usize || !members.iter().all(is_initial) {
+            return None;
+        }
+        let running: Vec<_> =
+            members.iter().filter_map(|id| world.node(*id)).filter(|member| member.status == Status::Up).collect();
+        let mut connected = 0;
+        for own in &running {
+            let reaches = |other: &&&crate::model::Node| own.link(other.id).is_some_and(|link| !link.cut);
+            connected = connected.max(1 + running.iter().filter(reaches).count());
+        }
+        Some(Mechanism::Quorum { connected, members: members.len(), needed: (quorum.size)(members.len()) })
+    }
+
+    fn mechanisms(&self, [with, without]: &[Sample; 2], world: &World) -> Vec<Mechanism> {
+        let mut found = Vec::new();
+        let group = self.with.watched.and_then(|id| world.group_index(id));
+        let has_peers = group.is_some_and(|group| world.members(group as usize).len() > 1);
+        let is_added = matches!(self.action(), SimAction::Add { .. });
+        if has_peers && without.own_work == 0 && (with.own_work > 0 || is_added && with.peer_work > 0) {
+            found.push(Mechanism::Share(with.own_work as f64 / (with.own_work + with.peer_work) as f64));
+        }
+        let missed = without.own_work.saturating_sub(with.own_work);
+        let gained = with.peer_work.saturating_sub(without.peer_work);
+        if missed > without.own_work / 2 && missed > 2 && 2 * gained >= missed {
+            found.push(Mechanism::TakenOver);
+        }
+        if with.retries > 2 * without.retries {
+            found.push(Mechanism::Retries(with.retries - without.retries));
+        }
+        if with.lost > 0 && without.lost == 0 {
+            found.push(Mechanism::Lost(with.lost));
+        }
+        found
+    }
+}
+
+/// Returns the one node that a gesture is about, given the world before the actions of its time.
+fn subject(actions: &[TimedAction], gesture: &Range<usize>, world: &World) -> Option<NodeId> {
+    let first = &actions[gesture.start];
+    match &first.act {
+        SimAction::Add { .. } => {
+            let is_earlier_add =
+                |other: &&TimedAction| other.at == first.at && matches!(other.act, SimAction::Add { .. });
+            Some(NodeId((world.placed() + actions[..gesture.start].iter().filter(is_earlier_add).count()) as u32))
+        }
+        SimAction::Dial { .. } | SimAction::Partition { .. } => None,
+        action => match action.user_strings()[..] {
+            [name] if gesture.len() == 1 => world.find(name),
+            _ => None,
+        },
+    }
+}
+
+/// Returns the first event that has no like in the other run: what the system did, or else what it suspected or noted.
+fn response([with, without]: [&[Sample]; 2]) -> Option<Record> {
+    let mut usual: Vec<&Record> = Vec::new();
+    for event in without.iter().flat_map(|sample| &sample.events) {
+        if !usual.iter().any(|known| is_alike(known, event)) {
+            usual.push(event);
+        }
+    }
+    let events = with.iter().flat_map(|sample| &sample.events);
+    let rank = |event: &&Record| match &event.what {
+        RecordKind::Fact(event) => u8::from(event.is_suspicion()),
+        _ => 2,
+    };
+    events.filter(|event| !usual.iter().any(|known| is_alike(known, event))).min_by_key(rank).cloned()
+}
+
+fn example(consequence: &Consequence, with: &Sample) -> Option<Request> {
+    match consequence {
+        Consequence::Failures { failed: [own, other], .. } if own > other => with.last_failure,
+        Consequence::Stuck { waiting: [own, other], patience } if own > other => {
+            with.oldest_open.filter(|request| request.latency >= *patience)
+        }
+        Consequence::Latency { values: [own, other], .. } if own > other => with.slowest,
+        _ => None,
+    }
+}

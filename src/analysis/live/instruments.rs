@@ -1,0 +1,63 @@
+//! What is measured in a scenario, and how often.
+
+use crate::model::state::{Indicator, Quorum, Workload, views_by_size};
+use crate::scenario::Document;
+use crate::sim::Micros;
+
+pub(super) struct Instruments {
+    pub workloads: Vec<&'static Workload>,
+    /// Those of the largest system come first.
+    pub indicators: Vec<&'static Indicator>,
+    /// The number of indicators that the first system with any has.
+    pub main_indicators: usize,
+    pub quorums: Vec<&'static Quorum>,
+    /// The time in which a viewer takes in a change: about 2 s of playback in slow motion, and otherwise 1 s.
+    pub unit: Micros,
+    /// The time between two samples.
+    pub step: Micros,
+}
+
+impl Instruments {
+    /// The number of samples per unit.
+    pub const PER_UNIT: usize = 5;
+
+    pub fn of(document: &Document) -> Instruments {
+        let has_kind = |kind: &str| document.groups.iter().any(|group| group.kind == kind);
+        let seconds = if document.speed < 0.5 { 0.5 } else { document.speed.max(1.0) };
+        let step = Micros::from_f64(seconds * 1e6 / Instruments::PER_UNIT as f64);
+        let mut instruments = Instruments {
+            workloads: Vec::new(),
+            indicators: Vec::new(),
+            main_indicators: 0,
+            quorums: Vec::new(),
+            unit: Micros(step.0 * Instruments::PER_UNIT as u64),
+            step,
+        };
+        for view in views_by_size(document.groups.iter().map(|group| (&*group.kind, group.count))) {
+            instruments.workloads.extend(view.health.workloads.iter().filter(|workload| has_kind(workload.client)));
+            instruments.indicators.extend(view.health.indicators.iter().filter(|indicator| has_kind(indicator.kind)));
+            instruments.quorums.extend(&view.health.quorum);
+            if instruments.main_indicators == 0 {
+                instruments.main_indicators = instruments.indicators.len();
+            }
+        }
+        instruments
+    }
+
+    /// Returns what the clients call a request, in the singular and the plural.
+    pub fn noun(&self) -> [&'static str; 2] {
+        match self.workloads[..] {
+            [workload] => workload.noun,
+            _ => ["request", "requests"],
+        }
+    }
+
+    pub fn units(&self, count: u64) -> Micros {
+        Micros(self.unit.0 * count)
+    }
+
+    /// Returns the wait from which a request counts as stuck, given the slowest one that succeeded.
+    pub fn patience(&self, slowest: Micros) -> Micros {
+        Micros(super::sample::two_digits(self.unit.0.max(2 * slowest.0)))
+    }
+}

@@ -1,0 +1,148 @@
+//! How a system's health is read. A system declares the signals, and `analysis` measures and compares them.
+
+use crate::sim::{Micros, Status, fixed};
+
+use super::{Scope, format_duration};
+
+pub(crate) struct Health {
+    pub workloads: &'static [Workload],
+    /// The system's own figures, most important first.
+    pub indicators: &'static [Indicator],
+    pub quorum: Option<Quorum>,
+}
+
+impl Health {
+    pub const NONE: Health = Health { workloads: &[], indicators: &[], quorum: None };
+}
+
+/// The requests of one kind of client. The names are those of its metrics or events.
+pub(crate) struct Workload {
+    pub client: &'static str,
+    /// What it calls a request, in the singular and the plural.
+    pub noun: [&'static str; 2],
+    pub started: &'static str,
+    /// A metric that holds the request's latency.
+    pub succeeded: &'static str,
+    /// A metric holds the request's latency. An event ends the client's oldest request.
+    pub failed: &'static [&'static str],
+}
+
+impl Workload {
+    /// Describes a client that reports its operations as [`Event::Operation`](crate::model::Event::Operation).
+    pub const fn of_operations(client: &'static str) -> Workload {
+        let noun = ["operation", "operations"];
+        Workload { client, noun, started: "invoke", succeeded: "latency", failed: &["fail", "info"] }
+    }
+}
+
+/// A kind whose group works only while enough of its members can reach each other.
+pub(crate) struct Quorum {
+    pub kind: &'static str,
+    /// Returns that number for a group of this size.
+    pub size: fn(usize) -> usize,
+}
+
+impl Quorum {
+    pub const fn majority(kind: &'static str) -> Option<Quorum> {
+        Some(Quorum { kind, size: |members| members / 2 + 1 })
+    }
+}
+
+pub(crate) struct Indicator {
+    /// The indicator applies to a scenario that has this kind of component.
+    pub kind: &'static str,
+    /// A noun phrase as it appears inside a sentence.
+    pub title: &'static str,
+    pub signal: Signal,
+}
+
+pub(crate) enum Signal {
+    /// The samples of a metric per second. The system is stuck if they stop.
+    Progress(&'static str),
+    /// Like `Progress`, for a total that the nodes hold.
+    Counter(fn(&Scope) -> u64),
+    /// The samples of these metrics per second. Each is a failure.
+    Errors(&'static [&'static str]),
+    /// The mean of a metric.
+    Mean(&'static str, Scale),
+    /// A number that the nodes hold.
+    Gauge(fn(&Scope) -> f64, Scale),
+    /// A state of the nodes, and the clause that says that it is back to normal.
+    Condition(fn(&Scope) -> Condition, &'static str),
+}
+
+/// How a level is judged and shown.
+pub(crate) struct Scale {
+    /// The lowest and the highest healthy value.
+    pub normal: (f64, f64),
+    /// The smallest difference that is worth mentioning.
+    pub resolution: f64,
+    pub format: fn(f64) -> String,
+}
+
+impl Scale {
+    /// Describes a number of things that is healthy up to `limit`.
+    pub const fn count(limit: f64) -> Scale {
+        Scale { normal: (0.0, limit), resolution: limit / 2.0, format: format_number }
+    }
+
+    /// Describes a duration that is healthy up to `limit`.
+    pub const fn duration(limit: Micros) -> Scale {
+        let limit = limit.0 as f64;
+        Scale { normal: (0.0, limit), resolution: limit / 10.0, format: |us| format_duration(Micros::from_f64(us)) }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Condition {
+    pub text: String,
+    /// A clause in the past tense that says what is wrong, such as `there was no leader`.
+    pub problem: Option<&'static str>,
+}
+
+impl Condition {
+    /// Names the running nodes of a kind that have a star. Each group needs exactly one.
+    pub fn of_leader(scope: &Scope, kind: &str, [missing, several]: [&'static str; 2]) -> Condition {
+        let mut names = Vec::new();
+        let mut problem = None;
+        for group in scope.groups().filter(|group| scope.world.templates()[*group].kind == kind) {
+            let members = scope.world.members(group);
+            let known = names.len();
+            for node in members.iter().filter_map(|id| scope.world.node(*id)) {
+                if node.status == Status::Up && node.appearance().star {
+                    names.push(&*node.name);
+                }
+            }
+            match names.len() - known {
+                0 if !members.is_empty() => problem = Some(missing),
+                2.. => problem = Some(several),
+                _ => {}
+            }
+        }
+        Condition { text: if names.is_empty() { tr!("none") } else { names.join(", ") }, problem }
+    }
+}
+
+impl Indicator {
+    pub const fn new(kind: &'static str, title: &'static str, signal: Signal) -> Indicator {
+        Indicator { kind, title, signal }
+    }
+
+    /// `read` calls [`Condition::of_leader`] with [`LEADER_PROBLEMS`].
+    pub const fn leader(kind: &'static str, read: fn(&Scope) -> Condition) -> Indicator {
+        Indicator::new(kind, "leader", Signal::Condition(read, "there was one leader again"))
+    }
+
+    /// `read` calls [`Condition::of_leader`] with [`PRIMARY_PROBLEMS`].
+    pub const fn primary(kind: &'static str, read: fn(&Scope) -> Condition) -> Indicator {
+        Indicator::new(kind, "primary", Signal::Condition(read, "there was one primary again"))
+    }
+}
+
+pub(crate) const LEADER_PROBLEMS: [&str; 2] = ["there was no leader", "more than one node acted as leader"];
+pub(crate) const PRIMARY_PROBLEMS: [&str; 2] = ["there was no primary", "more than one node acted as primary"];
+
+/// Formats a number with a decimal only below 10.
+pub(crate) fn format_number(number: f64) -> String {
+    fixed(number, u32::from(number < 9.95)).trim_end_matches(".0").to_owned()
+}

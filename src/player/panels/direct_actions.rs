@@ -1,0 +1,74 @@
+//! What Play offers on the canvas: the likeliest actions on a node or a link, and the buttons that add a node.
+
+use crate::model::World;
+use crate::player::Player;
+use crate::player::action::Action;
+use crate::scenario::SimAction;
+use crate::scene::{Point, Target};
+use crate::sim::Status;
+
+use super::menu::{MenuEntry, menu};
+
+/// A button in the place that a group keeps for its next node.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct AddButton {
+    pub label: String,
+    /// The center, in canvas pixels.
+    pub at: Point,
+    pub action: Action,
+}
+
+pub fn add_buttons(player: &Player) -> Vec<AddButton> {
+    let run = player.timeline().run();
+    let mut buttons = Vec::new();
+    for (template, at) in player.viewport().openings() {
+        let Some(group) = run.document().groups.get(template as usize) else { continue };
+        let action = Action::Act(SimAction::Add { what: group.name.clone(), name: None });
+        buttons.push(AddButton { label: add_label(&run.world, template), at, action });
+    }
+    buttons
+}
+
+/// Names what a group adds as the canvas names its nodes: `server` for `server-1`.
+fn add_label(world: &World, template: u32) -> String {
+    let name = world.members(template as usize).first().map_or(world.group_name(template), |id| world.name(*id));
+    let is_number = |suffix: &str| suffix.parse::<u32>().is_ok();
+    let stem = name.rsplit_once('-').filter(|(_, suffix)| is_number(suffix)).map_or(name, |(stem, _)| stem);
+    tr!("Add {stem}")
+}
+
+/// Returns the entries of a target's menu that a click offers. A repair comes before a fault.
+pub fn direct_actions(player: &Player, target: Target) -> Vec<MenuEntry> {
+    let world = &player.timeline().run().world;
+    let node = if let Target::Node(id) = target { world.node(id) } else { None };
+    let is_running = node.is_none_or(|node| node.status != Status::Crashed);
+    let (mut repairs, mut others) = (Vec::new(), Vec::new());
+    // Entries without a shortcut repeat others for a whole group or one direction.
+    for entry in menu(player, target).into_iter().filter(|entry| entry.key.is_some()) {
+        let Action::Act(action) = &entry.action else { continue };
+        let labeled = |label: &str| MenuEntry { label: label.to_owned(), ..entry.clone() };
+        match action {
+            SimAction::Add { .. } => {
+                let template = node.map_or(0, |node| node.template);
+                if player.viewport().openings().all(|(open, _)| open != template) {
+                    others.push(labeled(&add_label(world, template)));
+                }
+            }
+            _ if entry.idle.is_some() || !entry.group.is_empty() => {}
+            SimAction::Restart { .. } if !is_running => repairs.push(entry),
+            SimAction::Resume { .. } | SimAction::Heal { .. } | SimAction::Release { .. } => repairs.push(entry),
+            SimAction::Slow { factor: 1.0, .. } => repairs.push(entry),
+            SimAction::Rejoin { .. } => repairs.push(labeled("Reconnect it")),
+            SimAction::Link { loss: Some(0.0), .. } => repairs.push(entry),
+            SimAction::Kill { disk: false, .. } | SimAction::Cut { one_way: false, .. } | SimAction::Link { .. } => {
+                others.push(entry);
+            }
+            SimAction::Slow { .. } if is_running => others.push(labeled("Make it slow")),
+            SimAction::Isolate { .. } if is_running => others.push(labeled("Cut it off")),
+            _ => {}
+        }
+    }
+    repairs.extend(others);
+    repairs
+}

@@ -1,0 +1,154 @@
+//! Words the effect of an action: what the user did, what changed, and how the system responded.
+
+use crate::analysis::live::{Consequence, Effect, Mechanism, Progress, Statistic};
+use crate::model::state::{Indicator, Signal, format_duration, format_number, format_percent};
+use crate::player::text::sentence_case;
+use crate::scenario::SimAction;
+use crate::sim::{Micros, PlainNumber};
+use crate::timeline::{TimedAction, Timeline};
+use crate::trace::describe_record;
+
+/// The most consequences in the first sentence, and the most sentences that explain them.
+const MAX_CLAUSES: usize = 2;
+const MAX_EXPLANATIONS: usize = 2;
+
+/// Returns the sentence that says what the user did. The actions are all of one kind.
+pub fn describe_gesture(actions: &[TimedAction], effect: &Effect, timeline: &Timeline) -> String {
+    let shown: Vec<SimAction> = actions.iter().map(|timed| timed.act.for_display(timeline.document())).collect();
+    let Some(last) = shown.last() else { return String::new() };
+    let mut names: Vec<&str> = shown.iter().filter_map(|action| action.user_strings().first().copied()).collect();
+    let final_name = names.pop().unwrap_or_default();
+    let nodes = if names.is_empty() { final_name.to_owned() } else { tr!("{} and {}", names.join(", "), final_name) };
+    match last {
+        SimAction::Kill { disk: false, .. } => tr!("You killed {nodes}."),
+        SimAction::Restart { .. } => tr!("You restarted {nodes}."),
+        SimAction::Pause { node } => tr!("You paused {node}."),
+        SimAction::Resume { node } => tr!("You resumed {node}."),
+        SimAction::Remove { node } => tr!("You removed {node}."),
+        SimAction::Slow { node, factor: 1.0 } => tr!("You restored the speed of {node}."),
+        SimAction::Slow { node, factor: factor @ 1.0.. } => {
+            tr!("You made {node} {} times slower.", PlainNumber(*factor))
+        }
+        SimAction::Isolate { node } => tr!("You cut {node} off."),
+        SimAction::Rejoin { node } => tr!("You reconnected {node}."),
+        SimAction::Cut { between: (a, b), one_way: false } => tr!("You cut the link between {a} and {b}."),
+        SimAction::Heal { between: (a, b), one_way: false } => tr!("You healed the link between {a} and {b}."),
+        SimAction::Wire { between: (a, b) } => tr!("You connected {a} to {b}."),
+        SimAction::Link { between: (a, b), .. } => tr!("You changed the link between {a} and {b}."),
+        SimAction::HealAll {} => tr!("You healed all links."),
+        SimAction::Dial { dial: title, value } => tr!("You set “{}” to {value}.", tr!("{title}")),
+        SimAction::Set { node, field, value } => tr!("You set the {field} of {node} to {value}."),
+        SimAction::Add { what, .. } => {
+            let world = &timeline.run().world;
+            let added = effect.node.or_else(|| Some(world.nodes().last()?.0));
+            tr!("You added {}.", added.map_or(what.as_str(), |id| world.name(id)))
+        }
+        other => tr!("Your action: {}.", other.describe()),
+    }
+}
+
+/// Returns the sentence that says what changed. It is empty until something has been measured.
+pub fn describe_change(effect: &Effect) -> String {
+    let mut clauses = effect.consequences.iter().take(MAX_CLAUSES).map(|consequence| clause(consequence, effect));
+    let Some(first) = clauses.next() else {
+        return match effect.progress {
+            _ if effect.measured == Micros::ZERO => String::new(),
+            Progress::Ongoing => tr!("No clear effect so far."),
+            Progress::Settled | Progress::Ended(_) => {
+                tr!("It had no clear effect in {}.", format_duration(effect.measured))
+            }
+        };
+    };
+    let change = match clauses.next() {
+        Some(second) => tr!("{first}, and {second}"),
+        None => first,
+    };
+    match effect.progress {
+        Progress::Ongoing => tr!("So far, {change}."),
+        Progress::Settled => tr!("After that, {change}. The effect has passed."),
+        Progress::Ended(after) => tr!("After {}, {change}.", format_duration(after)),
+    }
+}
+
+fn clause(consequence: &Consequence, effect: &Effect) -> String {
+    let [request, requests] = effect.noun;
+    let counted = |count: u64| tr!("{count} {noun}", noun = if count == 1 { request } else { requests });
+    match *consequence {
+        Consequence::Violation(_) => tr!("a property was violated"),
+        Consequence::Problem { clause, duration } => tr!("{clause} for about {}", format_duration(duration)),
+        Consequence::Recovery { clause, after } => tr!("{clause} within {}", format_duration(after)),
+        Consequence::Standstill(duration) => tr!("no {request} has succeeded for {}", format_duration(duration)),
+        Consequence::Resumption => tr!("{requests} succeed again"),
+        Consequence::Failures { failed: [failed, 0], ended, within } => {
+            tr!("{failed} of {} failed within {}", counted(ended), format_duration(within))
+        }
+        Consequence::Failures { failed: [failed, other], .. } => tr!("{} failed instead of {other}", counted(failed)),
+        Consequence::Stuck { waiting: [waiting, other], patience } => {
+            let stuck = tr_count!(
+                waiting,
+                "{} {noun} is still waiting after {time}",
+                "{} {noun} are still waiting after {time}",
+                noun = if waiting == 1 { request } else { requests },
+                time = format_duration(patience)
+            );
+            if other == 0 { stuck } else { tr!("{stuck}, instead of {other}") }
+        }
+        Consequence::Level { indicator, values, is_current } => {
+            let [own, other] = values.map(|value| format_level(indicator, value));
+            match is_current {
+                true => tr!("{} is at {own} instead of {other}", indicator.title),
+                false => tr!("{} averaged {own} instead of {other}", indicator.title),
+            }
+        }
+        Consequence::Latency { statistic, values } => {
+            let [own, other] = values.map(format_duration);
+            match statistic {
+                Statistic::Median => tr!("a typical {request} took {own} instead of {other}"),
+                Statistic::Max => tr!("the slowest {request} took {own} instead of {other}"),
+            }
+        }
+        Consequence::Successes([own, other]) => tr!("{} succeeded instead of {other}", counted(own)),
+    }
+}
+
+pub fn format_level(indicator: &Indicator, value: f64) -> String {
+    match &indicator.signal {
+        Signal::Mean(_, scale) | Signal::Gauge(_, scale) => (scale.format)(value),
+        Signal::Progress(_) | Signal::Counter(_) | Signal::Errors(_) | Signal::Condition(..) => format_number(value),
+    }
+}
+
+/// Returns the sentences that say how the system responded. `acted` is the first action of the gesture.
+pub fn explain(effect: &Effect, acted: &TimedAction, timeline: &Timeline) -> Vec<String> {
+    let run = timeline.run();
+    let mut sentences = Vec::new();
+    if let Some(Consequence::Violation(index)) = effect.consequences.first()
+        && let Some(violation) = run.violations().get(*index)
+    {
+        sentences.push(sentence_case(&tr!("Violation: {}", violation.told)));
+    }
+    if let Some(event) = &effect.response {
+        let delay = format_duration(event.at.since(acted.at));
+        sentences.push(tr!("{delay} later, {}.", describe_record(event, &run.world)));
+    }
+    let node = effect.node.map_or("", |id| run.world.name(id));
+    for mechanism in &effect.mechanisms {
+        sentences.push(match *mechanism {
+            Mechanism::Quorum { connected, members, needed } if connected >= needed => {
+                tr!("A quorum is {needed} of {members} nodes, and {connected} are up and connected.")
+            }
+            Mechanism::Quorum { members, needed, .. } => {
+                tr!("A quorum is {needed} of {members} nodes, and fewer are up and connected.")
+            }
+            Mechanism::Share(0.0) => tr!("No work has reached {node}."),
+            Mechanism::Share(share) => {
+                tr!("{node} has done {} of its group's work.", format_percent((share as f32).max(0.01)))
+            }
+            Mechanism::TakenOver => tr!("The rest of its group took over its work."),
+            Mechanism::Lost(count) => tr_count!(count, "{} message to it was lost.", "{} messages to it were lost."),
+            Mechanism::Retries(count) => tr_count!(count, "It caused {} retry.", "It caused {} retries."),
+        });
+    }
+    sentences.truncate(MAX_EXPLANATIONS);
+    sentences
+}

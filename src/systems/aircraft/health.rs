@@ -1,0 +1,22 @@
+//! The system's health: whether the aircraft is under control.
+
+use crate::model::state::{Condition, Health, Indicator, Scope, Signal};
+
+use super::airframe::Airframe;
+
+pub(super) const HEALTH: Health = Health {
+    indicators: &[
+        Indicator::new("airframe", "flight", Signal::Condition(flight, "the aircraft was under control again")),
+        Indicator::new("actuator", "missed actuator commands per second", Signal::Errors(&["no push"])),
+    ],
+    ..Health::NONE
+};
+
+fn flight(scope: &Scope) -> Condition {
+    let is_controlled =
+        scope.all::<Airframe>().iter().all(|airframe| airframe.state.is_some_and(|state| !state.departed));
+    match is_controlled {
+        true => Condition { text: tr!("under control"), problem: None },
+        false => Condition { text: tr!("out of control"), problem: Some("the aircraft was out of control") },
+    }
+}

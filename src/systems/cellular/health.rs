@@ -1,0 +1,22 @@
+//! The system's health: calls that go on, and calls that fail.
+
+use crate::model::state::{Health, Indicator, Scale, Scope, Signal, format_number};
+
+use super::phone::Phone;
+
+pub(super) const HEALTH: Health = Health {
+    indicators: &[
+        Indicator::new(
+            "phone",
+            "phones in a call",
+            Signal::Gauge(calls, Scale { normal: (0.01, f64::MAX), resolution: 1.0, format: format_number }),
+        ),
+        Indicator::new("phone", "failed calls per second", Signal::Errors(&["blocked", "dropped", "unanswered"])),
+    ],
+    ..Health::NONE
+};
+
+/// A phone has a star while it is connected.
+fn calls(scope: &Scope) -> f64 {
+    scope.all::<Phone>().iter().filter(|phone| phone.state.is_some() && phone.node.appearance().star).count() as f64
+}

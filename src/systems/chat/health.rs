@@ -1,0 +1,15 @@
+//! The system's health: messages that are acknowledged and delivered.
+
+use crate::model::state::{Health, Indicator, Signal, Workload};
+
+pub(super) const HEALTH: Health = Health {
+    workloads: &[Workload {
+        client: "client",
+        noun: ["message", "messages"],
+        started: "written",
+        succeeded: "accepted",
+        failed: &[],
+    }],
+    indicators: &[Indicator::new("client", "deliveries per second", Signal::Progress("shown"))],
+    ..Health::NONE
+};

@@ -1,0 +1,17 @@
+//! The system's health: the operations of its clients.
+
+use crate::model::state::{Health, Workload};
+
+pub(super) const HEALTH: Health = Health {
+    workloads: &[
+        Workload::of_operations("kv-client"),
+        Workload {
+            client: "writer",
+            noun: ["request", "requests"],
+            started: "arrivals",
+            succeeded: "sojourn",
+            failed: &[],
+        },
+    ],
+    ..Health::NONE
+};

@@ -1,0 +1,31 @@
+//! The system's health: how far the replicas are apart.
+
+use crate::model::state::{Health, Indicator, Scale, Scope, Signal};
+
+use super::replica::MerkleReplica;
+
+pub(super) const HEALTH: Health = Health {
+    indicators: &[
+        Indicator::new(
+            "merkle-replica",
+            "the number of outdated keys",
+            Signal::Gauge(outdated_keys, Scale::count(6.0)),
+        ),
+        Indicator::new("merkle-replica", "writes per second", Signal::Progress("writes")),
+    ],
+    ..Health::NONE
+};
+
+/// Returns the most keys on which a running replica is behind another.
+fn outdated_keys(scope: &Scope) -> f64 {
+    let nodes = scope.all::<MerkleReplica>();
+    let replicas = nodes.iter().filter_map(|node| Some(&node.state?.replica));
+    let mut most = 0;
+    for own in replicas.clone() {
+        for other in replicas.clone().filter(|other| other.root() != own.root()) {
+            let newer = other.items().filter(|entry| own.item(entry.key).is_none_or(|local| local.stamp < entry.stamp));
+            most = most.max(newer.count());
+        }
+    }
+    most as f64
+}

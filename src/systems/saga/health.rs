@@ -1,0 +1,14 @@
+//! The system's health: sagas that complete, are compensated or wait.
+
+use crate::model::state::{Health, Workload};
+
+pub(super) const HEALTH: Health = Health {
+    workloads: &[Workload {
+        client: "saga-coordinator",
+        noun: ["saga", "sagas"],
+        started: "sagas begun",
+        succeeded: "time of a whole saga",
+        failed: &["time of an undone saga"],
+    }],
+    ..Health::NONE
+};

@@ -1,0 +1,42 @@
+//! What the latest action did.
+
+use yew::prelude::*;
+
+use crate::player::{Action, Player, answer, keep_units};
+use crate::ui::components::widgets::Button;
+use crate::ui::hooks::{use_language, use_pointer_wording, use_selector, use_session_handle};
+
+const INVITATION: &str = "Click a node or a link to break it, and see what happens.";
+
+#[component]
+pub fn Answer() -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let word = use_pointer_wording();
+    let model = use_selector(answer);
+    let is_following = use_selector(Player::is_following);
+    let is_paused = use_selector(|player| !player.playing());
+    let is_editing = use_selector(|player| player.editor().is_some());
+    let Some(model) = model else {
+        return html! {
+            <div class="effect">
+                if !is_editing { <p class="inviting">{ word(&lang.translate(INVITATION)) }</p> }
+            </div>
+        };
+    };
+    let change = if model.change.is_empty() && is_paused { "Press ▶ to see what it does." } else { &model.change };
+
+    html! {
+        <div class="effect">
+            // A screen reader waits until the figures have stopped changing.
+            <div id="effect" role="status" aria-busy={(model.is_ongoing && !is_paused).to_string()}>
+                <b>{ &model.gesture }{ " " }{ keep_units(&lang.translate(change)) }</b>
+                <p>{ keep_units(&model.explanations.join(" ")) }</p>
+            </div>
+            if !is_following {
+                if let Some((text, action)) = model.example { <Button id="watch" {text} onclick={session.callback(action)} /> }
+                <Button id="undo" text="Undo" title="Undo (z)" onclick={session.callback(Action::Undo)} />
+            }
+        </div>
+    }
+}

@@ -1,0 +1,60 @@
+//! The row below the canvas: playback, the one slider, and the way to start over.
+
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+use crate::player::{Action, main_slider};
+use crate::ui::components::timeline::CompactTimeline;
+use crate::ui::components::widgets::{Button, format_value};
+use crate::ui::hooks::{use_language, use_selector, use_session_handle};
+
+/// Every stop of a drag is an action, which a link has to carry. So the slider has at most this many.
+const MAX_STOPS: u32 = 25;
+
+#[derive(Properties, PartialEq)]
+pub struct PlayControlsProps {
+    #[prop_or_default]
+    pub children: Html,
+}
+
+#[component]
+pub fn PlayControls(PlayControlsProps { children }: &PlayControlsProps) -> Html {
+    let session = use_session_handle();
+
+    html! {
+        <div class="play-controls">
+            <CompactTimeline />
+            <MainSlider />
+            <Button id="start-over" text="Start over" onclick={session.callback(Action::Restart)} />
+            { children.clone() }
+        </div>
+    }
+}
+
+#[component]
+fn MainSlider() -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let Some(model) = use_selector(main_slider) else { return Html::default() };
+    let value = lang.attr(&format_value(&model.field.value, model.field.unit));
+    let (last, notch, title) = (model.slider.last(), model.slider.notch(&model.field.value), lang.attr(&model.title));
+    let oninput = session.callback_with(move |event: InputEvent| {
+        model.action(event.target_unchecked_into::<HtmlInputElement>().value_as_number() as u32)
+    });
+
+    html! {
+        <label class="main-slider">
+            <span>{ title }</span>
+            <input
+                type="range"
+                min="0"
+                max={last.to_string()}
+                step={(last / MAX_STOPS).max(1).to_string()}
+                value={notch.to_string()}
+                aria-valuetext={value.clone()}
+                {oninput}
+            />
+            <b aria-hidden="true">{ value }</b>
+        </label>
+    }
+}

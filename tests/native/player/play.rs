@@ -1,0 +1,245 @@
+//! Play: its health, its direct actions, and the answer to each action.
+
+mod figures;
+mod sweep;
+
+use faultline::player::{
+    Action, AnswerModel, GuideAction, MenuEntry, Player, StoryAction, add_buttons, answer, direct_actions, health,
+    main_slider,
+};
+use faultline::scenario::SimAction;
+use faultline::scene::Target;
+use faultline::sim::{Micros, NodeId, Time};
+
+use super::stories::open_step;
+use crate::shared::player::{kill, node};
+
+fn settle(player: &mut Player) {
+    while player.frame(0.02) {}
+}
+
+/// Opens a link, paused, on a desktop's canvas.
+fn open(link: &str) -> Player {
+    let mut player = Player::from_link(link, true).unwrap();
+    player.dispatch(Action::Resize(1280.0, 470.0));
+    player.dispatch(Action::Pause);
+    settle(&mut player);
+    player
+}
+
+/// Opens a scenario as the gallery does, and lets it run for some seconds.
+fn play(name: &str, seconds: u64) -> Player {
+    let mut player = open(&format!("1~{name}.view~play.end"));
+    wait(&mut player, Micros::secs(seconds));
+    player
+}
+
+fn wait(player: &mut Player, duration: Micros) {
+    seek(player, player.timeline().now() + duration);
+}
+
+fn seek(player: &mut Player, at: Time) {
+    player.dispatch(Action::Seek(at));
+    settle(player);
+    assert_eq!(player.timeline().now(), at);
+}
+
+fn text(player: &Player) -> String {
+    let AnswerModel { gesture, change, explanations, .. } = answer(player).expect("an answer");
+    format!("{gesture} {change} {}", explanations.join(" ")).trim().to_owned()
+}
+
+/// Returns the strip as `title: value`, with `!` before a bad value.
+fn strip(player: &Player) -> Vec<String> {
+    let figures = health(player).figures.into_iter();
+    figures
+        .map(|figure| format!("{}: {}{}", figure.title, if figure.is_bad { "!" } else { "" }, figure.value))
+        .collect()
+}
+
+fn offered(player: &Player, id: NodeId) -> Vec<MenuEntry> {
+    direct_actions(player, Target::Node(id))
+}
+
+fn labels(player: &Player, name: &str) -> Vec<String> {
+    offered(player, node(player, name)).into_iter().map(|entry| entry.label).collect()
+}
+
+fn leader(player: &Player) -> String {
+    health(player).figures[0].value.clone()
+}
+
+#[test]
+fn nothing_breaks_by_itself() {
+    let player = play("balancing", 20);
+    assert!(player.is_in_play());
+    assert_eq!(player.timeline().run().world.node(node(&player, "server-3")).unwrap().slow, 1000);
+    assert_eq!(strip(&player)[0], "requests that succeed: 100%");
+    assert_eq!(answer(&player), None);
+}
+
+#[test]
+fn a_dead_balancer_is_not_healthy_although_no_request_fails() {
+    let mut player = play("balancing", 10);
+    player.dispatch(kill("dispatcher-1"));
+    wait(&mut player, Micros::secs(6));
+    assert_eq!(strip(&player)[0], "requests that succeed: !0%");
+    assert!(
+        text(&player).starts_with("You killed balancer-1. So far, no request has succeeded for "),
+        "{}",
+        text(&player)
+    );
+}
+
+#[test]
+fn the_loss_of_a_leader_names_its_successor() {
+    let mut player = play("raft", 5);
+    let old = leader(&player);
+    player.dispatch(kill(&old));
+    settle(&mut player);
+    assert_eq!(strip(&player)[0], "leader: !none");
+    wait(&mut player, Micros::secs(5));
+    let (new, text) = (leader(&player), text(&player));
+    assert!(text.contains("there was no leader for about "), "{text}");
+    assert!(text.contains(&format!(" later, {new} is elected leader in term ")), "{text}");
+    assert!(text.contains("The effect has passed."), "{text}");
+}
+
+#[test]
+fn followers_can_be_lost_until_there_is_no_quorum() {
+    let mut player = play("raft", 5);
+    let leader = leader(&player);
+    let followers: Vec<String> =
+        (1..=5).map(|number| format!("server-{number}")).filter(|name| *name != leader).collect();
+    player.dispatch(kill(&followers[0]));
+    wait(&mut player, Micros::secs(4));
+    assert!(text(&player).contains("A quorum is 3 of 5 nodes, and 4 are up and connected."), "{}", text(&player));
+    for follower in &followers[1..3] {
+        player.dispatch(kill(follower));
+    }
+    wait(&mut player, Micros::secs(4));
+    let text = text(&player);
+    assert!(text.starts_with(&format!("You killed {} and {}.", followers[1], followers[2])), "{text}");
+    assert!(text.contains("no operation has succeeded") && text.contains("fewer are up"), "{text}");
+    player.dispatch(Action::Undo);
+    assert_eq!(player.timeline().applied_count(), 1, "one answer is one undo step");
+}
+
+#[test]
+fn an_action_on_a_dead_system_is_not_blamed_for_the_outage() {
+    let mut player = play("balancing", 10);
+    player.dispatch(kill("dispatcher-1"));
+    wait(&mut player, Micros::secs(3));
+    player.dispatch(kill("server-1"));
+    wait(&mut player, Micros::secs(7));
+    let expected = "You killed server-1. It had no clear effect in 7 s. Still unhealthy (requests that succeed: 0%).";
+    assert_eq!(text(&player), expected);
+}
+
+#[test]
+fn the_answer_and_the_health_depend_only_on_the_run_and_the_cursor() {
+    let mut player = play("chat", 6);
+    player.dispatch(kill("sender-1"));
+    wait(&mut player, Micros::secs(2));
+    let (early, at) = ((text(&player), health(&player)), player.timeline().now());
+    wait(&mut player, Micros::secs(3));
+    player.dispatch(kill("gateway-1"));
+    wait(&mut player, Micros::secs(3));
+    let late = (text(&player), health(&player));
+    assert!(late.0.starts_with("You killed gateway-1."));
+
+    let (moment, display) = player.share();
+    let shared = open(&faultline::link::write(&moment, &display).fragment);
+    assert!(shared.is_in_play());
+    assert_eq!((text(&shared), health(&shared)), late);
+
+    player.dispatch(Action::Undo);
+    seek(&mut player, at);
+    assert_eq!((text(&player), health(&player)), early);
+    seek(&mut player, Time(1_000_000));
+    assert_eq!(answer(&player), None);
+}
+
+#[test]
+fn playback_gives_the_same_answer_as_a_seek() {
+    let (mut played, mut sought) = (play("balancing", 5), play("balancing", 5));
+    played.dispatch(kill("server-2"));
+    played.dispatch(Action::Play);
+    while played.timeline().now() < Time(9_000_000) {
+        played.frame(0.1);
+    }
+    played.dispatch(Action::Pause);
+    settle(&mut played);
+    sought.dispatch(kill("server-2"));
+    seek(&mut sought, played.timeline().now());
+    assert_eq!((text(&played), health(&played)), (text(&sought), health(&sought)));
+}
+
+#[test]
+fn a_drag_of_the_slider_is_one_action() {
+    let mut player = play("balancing", 10);
+    let slider = main_slider(&player).unwrap();
+    for notch in [88, 92, 96, 100] {
+        player.dispatch(slider.action(notch));
+        wait(&mut player, Micros::ms(50));
+    }
+    wait(&mut player, Micros::secs(15));
+    let text = text(&player);
+    assert!(text.starts_with("You set “Request rate” to 20. So far, a typical request took "), "{text}");
+    player.dispatch(Action::Undo);
+    assert_eq!(player.timeline().applied_count(), 0);
+}
+
+#[test]
+fn a_node_offers_its_repair_first() {
+    let mut player = play("balancing", 2);
+    assert_eq!(labels(&player, "server-1"), ["Kill", "Make it slow", "Cut it off"]);
+    assert_eq!(labels(&player, "dispatcher-1").last().unwrap(), "Add balancer");
+    player.dispatch(Action::Act(SimAction::Isolate { node: "server-1".to_owned() }));
+    assert_eq!(labels(&player, "server-1"), ["Reconnect it", "Kill", "Make it slow"]);
+    player.dispatch(kill("server-2"));
+    assert_eq!(labels(&player, "server-2"), ["Restart"]);
+}
+
+#[test]
+fn a_new_node_takes_the_place_of_its_button_and_a_share_of_the_work() {
+    let mut player = play("balancing", 5);
+    let [button] = &add_buttons(&player)[..] else { panic!("one group grows") };
+    assert_eq!(button.label, "Add server");
+    player.dispatch(button.action.clone());
+    wait(&mut player, Micros::secs(10));
+    let added = player.node_position(node(&player, "server-6")).unwrap();
+    assert!(added.x == add_buttons(&player)[0].at.x && added.y < add_buttons(&player)[0].at.y);
+    assert!(text(&player).starts_with("You added server-6.") && text(&player).contains("server-6 has done "));
+}
+
+#[test]
+fn the_answer_stays_while_an_affected_request_is_watched() {
+    let mut player = play("balancing", 5);
+    player.dispatch(kill("server-2"));
+    wait(&mut player, Micros::secs(10));
+    let before = answer(&player).unwrap();
+    player.dispatch(before.example.clone().unwrap().1);
+    settle(&mut player);
+    assert!(player.is_following());
+    assert_eq!(answer(&player).unwrap().change, before.change);
+    player.dispatch(Action::Story(StoryAction::StopFollowing));
+    assert!(player.playing());
+}
+
+#[test]
+fn play_keeps_the_run_of_a_step_and_lesson_returns_to_it() {
+    let mut player = open_step("raft", 2);
+    let before = (player.lesson_step(), player.timeline().run().digest());
+    player.dispatch(Action::Guide(GuideAction::Play));
+    assert_eq!((player.lesson_step(), player.timeline().run().digest()), before);
+    assert!(player.is_in_play() && player.playing() && player.guided_step().is_none());
+    assert_eq!(answer(&player), None, "the step's setup is not the reader's doing");
+    player.dispatch(Action::Guide(GuideAction::Focus(true)));
+    assert!(player.is_guided() && player.lesson_step() == before.0);
+}
+
+#[test]
+fn a_released_link_opens_with_the_tools() {
+    assert!(!open("1~raft.kill~server-1~2s.at~3s.end").is_in_play());
+}

@@ -1,0 +1,179 @@
+//! Checks the figures of an answer against two runs that are simulated and counted here, without `analysis`.
+
+use std::rc::Rc;
+
+use faultline::model::{Record, RecordKind};
+use faultline::player::Player;
+use faultline::scenario::Run;
+use faultline::sim::Time;
+
+/// Each kind of client, with the metric of a success and the names of a failure.
+const CLIENTS: [(&str, &str, &[&str]); 7] = [
+    ("generator", "sojourn", &["refused", "abandoned"]),
+    ("writer", "sojourn", &[]),
+    ("kv-client", "latency", &["fail", "info"]),
+    ("pbft-client", "latency", &["fail", "info"]),
+    ("client", "accepted", &[]),
+    ("tx-coordinator", "commit", &["abort"]),
+    ("saga-coordinator", "time of a whole saga", &["time of an undone saga"]),
+];
+
+/// A run from the last action to the cursor.
+struct Side {
+    run: Run,
+    records: Vec<Record>,
+}
+
+impl Side {
+    fn new(player: &Player, has_action: bool) -> Side {
+        let moment = player.moment();
+        let document = Rc::new(moment.document.with_settings(&moment.settings).unwrap());
+        let (mut run, mut records) = (Run::new(document, moment.seed).unwrap(), Vec::new());
+        let (last, earlier) = moment.acts.split_last().unwrap();
+        for timed in earlier {
+            run.run_until(timed.at, &mut ());
+            run.act(&timed.act, &mut ()).unwrap();
+        }
+        run.run_until(last.at, &mut ());
+        if has_action {
+            run.act(&last.act, &mut records).unwrap();
+        }
+        run.run_until(moment.cursor.at, &mut records);
+        Side { run, records }
+    }
+
+    fn client(&self, record: &Record) -> Option<(&str, &[&str])> {
+        let kind = self.run.world.node(record.node)?.kind;
+        CLIENTS.iter().find(|(client, ..)| *client == kind).map(|(_, success, failures)| (*success, *failures))
+    }
+
+    /// Returns the end and the latency of each success.
+    fn successes(&self) -> Vec<(Time, u64)> {
+        let success = |record: &Record| match record.what {
+            RecordKind::Measure { name, value } if self.client(record)?.0 == name => Some((record.at, value)),
+            _ => None,
+        };
+        self.records.iter().filter_map(success).collect()
+    }
+
+    fn latency(&self, quantile: f64) -> f64 {
+        let mut latencies: Vec<u64> = self.successes().iter().map(|(_, latency)| *latency).collect();
+        latencies.sort_unstable();
+        latencies[(quantile * latencies.len() as f64).ceil() as usize - 1] as f64
+    }
+
+    fn failures(&self) -> Vec<Time> {
+        let is_failure = |record: &&Record| {
+            let name = match &record.what {
+                RecordKind::Measure { name, .. } => name,
+                RecordKind::Fact(event) => event.name(),
+                _ => return false,
+            };
+            self.client(record).is_some_and(|(_, failures)| failures.contains(&name))
+        };
+        self.records.iter().filter(is_failure).map(|record| record.at).collect()
+    }
+
+    fn count(&self, is_match: impl Fn(&Record) -> bool) -> f64 {
+        self.records.iter().filter(|record| is_match(record)).count() as f64
+    }
+
+    fn samples(&self, metric: &str) -> f64 {
+        self.count(|record| matches!(record.what, RecordKind::Measure { name, .. } if name == metric))
+    }
+}
+
+/// Matches a pattern anywhere in a text. `#` stands for a number, `@` for a duration in microseconds, `_` for any word.
+fn find(text: &str, pattern: &str) -> Option<Vec<f64>> {
+    let words: Vec<&str> = text.split(' ').map(|word| word.trim_end_matches([',', '.', '%'])).collect();
+    let match_at = |start: usize| {
+        let (mut rest, mut numbers) = (words[start..].iter(), Vec::new());
+        for part in pattern.split(' ') {
+            let word = rest.next()?;
+            match part {
+                "#" => numbers.push(word.parse().ok()?),
+                "@" => {
+                    let unit = ["µs", "ms", "s"].iter().position(|unit| Some(unit) == rest.clone().next())?;
+                    rest.next();
+                    numbers.push(word.parse::<f64>().ok()? * [1.0, 1e3, 1e6][unit]);
+                }
+                _ if part == "_" || part == *word => {}
+                _ => return None,
+            }
+        }
+        Some(numbers)
+    };
+    (0..words.len()).find_map(match_at)
+}
+
+/// A duration is shown with two digits.
+fn is_about(shown: f64, exact: f64) -> bool {
+    (shown - exact).abs() <= 0.1 * exact
+}
+
+/// Returns a result for each phrase with figures. The time since the action must be a whole number of samples.
+pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
+    let (with, without) = (Side::new(player, true), Side::new(player, false));
+    let (acted, now) = (player.moment().acts.last().unwrap().at, player.timeline().now());
+    let since = |at: Time| at.since(acted).0 as f64;
+    let both = |read: &dyn Fn(&Side) -> f64| [read(&with), read(&without)];
+    let are_about = |shown: &[f64], exact: [f64; 2]| is_about(shown[0], exact[0]) && is_about(shown[1], exact[1]);
+    let failures = both(&|side| side.failures().len() as f64);
+    let world = &with.run.world;
+    let target = text.split([' ', '.']).find_map(|word| world.find(word));
+    let served = |is_counted: &dyn Fn(&Record) -> bool| {
+        with.count(|record| matches!(record.what, RecordKind::Served { .. }) && is_counted(record))
+    };
+    let lost = with.count(|record| matches!(record.what, RecordKind::Lost { to, .. } if Some(to) == target));
+
+    let mut checked = Vec::new();
+    let mut expect = |pattern: &'static str, is_true: &dyn Fn(&[f64]) -> bool| {
+        if let Some(shown) = find(text, pattern) {
+            let name = &player.timeline().document().name;
+            checked.push(if is_true(&shown) {
+                Ok(())
+            } else {
+                Err(format!("{name}: `{pattern}` is false in: {text}"))
+            });
+        }
+    };
+    expect("# of # _ failed within @", &|shown| {
+        let succeeded = |limit: f64| with.successes().iter().filter(|(at, _)| since(*at) <= limit).count() as f64;
+        let is_total = (succeeded(shown[2] * 0.95)..=succeeded(shown[2] * 1.05)).contains(&(shown[1] - shown[0]));
+        failures == [shown[0], 0.0] && is_total && since(*with.failures().last().unwrap()) <= shown[2] * 1.05
+    });
+    expect("# _ failed instead of #", &|shown| shown == failures);
+    expect("# _ succeeded instead of #", &|shown| shown == both(&|side| side.successes().len() as f64));
+    expect("has succeeded for @", &|shown| {
+        is_about(shown[0], now.since(with.successes().last().map_or(acted, |(at, _)| *at)).0 as f64)
+    });
+    expect("succeed again", &|_| with.successes().last() > without.successes().last());
+    expect("slowest _ took @ instead of @", &|shown| are_about(shown, both(&|side| side.latency(1.0))));
+    expect("typical _ took @ instead of @", &|shown| are_about(shown, both(&|side| side.latency(0.5))));
+    expect("# _ _ still waiting after @", &|shown| {
+        let starts = ["arrivals", "written", "sagas begun"]
+            .map(|name| with.run.metrics.total(name).map_or(0, |total| total.count));
+        let events = with.count(|record| matches!(&record.what, RecordKind::Fact(_)));
+        shown[0] <= starts.iter().sum::<u64>() as f64 + events + world.placed() as f64
+    });
+    expect("per second averaged # instead of #", &|shown| {
+        let is_rate = |count: f64, shown: f64| (count * 1e6 / since(now) - shown).abs() <= 0.051_f64.max(shown * 0.05);
+        let mut metrics = with.run.metrics.names().chain(without.run.metrics.names());
+        // Failures add up several metrics, and commits are read from the nodes.
+        let is_sum = ["failed calls", "undeliverable", "commits"].iter().any(|title| text.contains(title));
+        is_sum || metrics.any(|name| is_rate(with.samples(name), shown[0]) && is_rate(without.samples(name), shown[1]))
+    });
+    expect("@ later", &|shown| {
+        let is_event = |record: &Record| matches!(record.what, RecordKind::Fact(_) | RecordKind::Note(_));
+        with.count(|record| is_event(record) && is_about(shown[0], since(record.at))) > 0.0
+    });
+    expect("a property was violated", &|_| with.run.violations().len() > without.run.violations().len());
+    expect("# _ to it _ lost", &|shown| shown[0] == lost);
+    expect("It caused #", &|shown| shown[0] == with.samples("retries") - without.samples("retries"));
+    expect("No work has reached", &|_| served(&|record| Some(record.node) == target) == 0.0);
+    expect("has done # of its", &|shown| {
+        let group = served(&|record| world.group(record.node) == world.group(target.unwrap()));
+        (100.0 * served(&|record| Some(record.node) == target) / group - shown[0]).abs() <= 1.0
+    });
+    checked
+}

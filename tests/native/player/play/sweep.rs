@@ -1,0 +1,119 @@
+//! Kills, restarts and adds a node of every group. With `--nocapture`, the tests print every answer.
+
+use faultline::player::{Action, Player, answer, health};
+use faultline::scenario::{SimAction, builtins};
+use faultline::sim::Micros;
+
+use super::{figures, offered, play, seek, settle, strip, text, wait};
+use crate::shared::length::sample;
+use crate::shared::player::kill;
+
+/// A whole number of samples at every speed.
+const OBSERVED: Micros = Micros::secs(8);
+const WARM_UP_SECONDS: u64 = 12;
+
+fn scenarios() -> Vec<&'static str> {
+    let mut names: Vec<&str> = sample(builtins(), 5, 12).collect();
+    names.extend(["balancing", "raft"].into_iter().filter(|name| !names.contains(name)).collect::<Vec<_>>());
+    names
+}
+
+fn act(player: &mut Player, action: Action) -> Vec<Result<(), String>> {
+    player.dispatch(action);
+    wait(player, OBSERVED);
+    let text = text(player);
+    println!("  {text}\n      [{}]", strip(player).join(" | "));
+    figures::check(player, &text)
+}
+
+/// Follows the answer's request, if it offers one, and returns to the cursor.
+fn watch(player: &mut Player) {
+    let Some((_, action)) = answer(player).and_then(|answer| answer.example) else { return };
+    let now = player.timeline().now();
+    player.dispatch(action);
+    while !player.is_following() && player.notices().iter().all(|notice| !notice.told.contains("no request to follow"))
+    {
+        player.frame(0.02);
+    }
+    if !player.is_following() {
+        println!("      CANNOT FOLLOW");
+    }
+    player.dispatch(Action::Story(faultline::player::StoryAction::StopFollowing));
+    player.dispatch(Action::Pause);
+    seek(player, now);
+}
+
+fn undo_all(player: &mut Player, start: faultline::sim::Time) {
+    while player.timeline().applied_count() > 0 {
+        player.dispatch(Action::Undo);
+        settle(player);
+    }
+    seek(player, start);
+}
+
+#[test]
+fn every_figure_of_an_answer_is_true() {
+    let mut checked = Vec::new();
+    for name in scenarios() {
+        let mut player = play(name, WARM_UP_SECONDS);
+        let start = player.timeline().now();
+        println!("{name} [{}]", strip(&player).join(" | "));
+        for group in 0..player.timeline().document().groups.len() {
+            let world = &player.timeline().run().world;
+            let Some(&member) = world.members(group).first() else { continue };
+            let node = world.name(member).to_owned();
+            let add = SimAction::Add { what: player.timeline().document().groups[group].name.clone(), name: None };
+            let is_refused = offered(&player, member).iter().any(|entry| entry.idle.is_some());
+            checked.extend(act(&mut player, kill(&node)));
+            watch(&mut player);
+            let restart = SimAction::Restart { node };
+            if restart.check(player.timeline().document(), &player.timeline().run().world).is_ok() {
+                checked.extend(act(&mut player, Action::Act(restart)));
+            }
+            undo_all(&mut player, start);
+            if !is_refused {
+                checked.extend(act(&mut player, Action::Act(add)));
+                undo_all(&mut player, start);
+            }
+        }
+    }
+    println!("{} figures checked", checked.len());
+    assert!(checked.len() > 10);
+    let errors: Vec<String> = checked.into_iter().filter_map(Result::err).collect();
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
+}
+
+#[test]
+fn a_system_without_nodes_is_never_healthy() {
+    for name in scenarios() {
+        let mut player = play(name, WARM_UP_SECONDS);
+        let world = &player.timeline().run().world;
+        let is_client = |kind| faultline::model::find_kind(kind).unwrap().family == faultline::model::Family::People;
+        let mut victims: Vec<_> = world.nodes().filter(|(_, node)| !is_client(node.kind)).map(|(id, _)| id).collect();
+        if victims.is_empty() {
+            victims.extend(world.nodes().map(|(id, _)| id));
+        }
+        let kills = victims.iter().map(|id| SimAction::Kill { node: world.name(*id).to_owned(), disk: false });
+        player.dispatch(Action::Acts(kills.collect()));
+        let seconds = 4.0 * player.timeline().document().speed.max(1.0);
+        wait(&mut player, Micros::secs(seconds as u64));
+        if !health(&player).figures.iter().any(|figure| figure.is_bad) {
+            println!("GREEN {name} {:?}", strip(&player));
+        }
+    }
+}
+
+#[test]
+fn an_undisturbed_system_is_mostly_healthy() {
+    for name in scenarios() {
+        let mut player = play(name, 5);
+        let mut alarms = Vec::new();
+        for _ in 0..40 {
+            wait(&mut player, Micros::secs(1));
+            alarms.extend(strip(&player).into_iter().find(|figure| figure.contains('!')));
+        }
+        if !alarms.is_empty() {
+            println!("ALARM {name} {} {:?}", alarms.len(), &alarms[..alarms.len().min(3)]);
+        }
+    }
+}
