@@ -4,10 +4,13 @@ use crate::model::Glyph;
 
 /// Capitalizes an error message and ends it with a period, so that it can be shown on its own.
 pub fn sentence_case(text: &str) -> String {
-    let mut chars = text.chars();
-    let first = chars.next().map(|first| first.to_ascii_uppercase().to_string()).unwrap_or_default();
     let end = if text.ends_with(['.', '?', '!']) { "" } else { "." };
-    format!("{first}{}{end}", chars.as_str())
+    capitalize(text) + end
+}
+
+pub fn capitalize(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(chars).collect()
 }
 
 /// Returns a fixed phrase in the page's language, for output that does not pass through the UI.

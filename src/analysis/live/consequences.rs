@@ -12,6 +12,13 @@ use super::sample::{Sample, count_within, last, quantile, total};
 
 /// So many events in one run, and none in the other, are no coincidence.
 const MIN_EVENTS: u64 = 5;
+/// Work has stopped if the other run has done this much of it since.
+const MIN_MISSED: u64 = 4;
+/// A request is stuck once it has taken this many thousandths of the time of the slowest success.
+const PATIENCE_PERMILLE: u64 = 1_300;
+/// The smallest relative difference between two rates that is worth mentioning, and the standard errors that it needs.
+const RATE_CHANGE: f64 = 0.1;
+const STANDARD_ERRORS: f64 = 4.0;
 /// The smallest ratios between two median latencies, and between two maximums, that are worth mentioning.
 const MEDIAN_RATIO: f64 = 1.2;
 const MAX_RATIO: f64 = 1.5;
@@ -44,6 +51,11 @@ pub(crate) enum Consequence {
     },
     /// No request has succeeded for so long.
     Standstill(Micros),
+    /// What an indicator counts has not happened for about so long.
+    Stop {
+        indicator: &'static Indicator,
+        duration: Micros,
+    },
     /// Requests succeed, and without the action none would.
     Resumption,
     /// Of the requests that had `ended` by the last failure, `within` this time of the action, so many failed.
@@ -85,8 +97,14 @@ pub(super) fn consequences(sides: [&[Sample]; 2], instruments: &Instruments) -> 
             found.extend(comparison.condition(index, recovery));
         }
     }
+    let standstill = comparison.standstill();
+    // Whatever else differs is what the outage has left behind.
+    if let Some(Consequence::Resumption) = standstill {
+        found.push(Consequence::Resumption);
+        return found;
+    }
     let before_requests = found.len();
-    found.extend(comparison.standstill());
+    found.extend(standstill);
     found.extend(comparison.failures());
     found.extend(comparison.stuck());
     let has_lost_requests = found.len() > before_requests;
@@ -96,7 +114,7 @@ pub(super) fn consequences(sides: [&[Sample]; 2], instruments: &Instruments) -> 
         found.extend(comparison.level(index, indicator));
     }
     // That fewer succeed goes without saying if they fail, or if another rate has fallen.
-    if !has_lost_requests && found.len() == before_levels && counts_differ([with.succeeded, without.succeeded]) {
+    if !has_lost_requests && found.len() == before_levels && comparison.rates_differ(&|sample| sample.succeeded) {
         found.push(Consequence::Successes([with.succeeded, without.succeeded]));
     }
     found
@@ -148,19 +166,43 @@ impl Comparison<'_> {
         is_cured.then(|| Consequence::Recovery { clause: recovery, after: self.duration(troubled + 1) })
     }
 
-    /// Finds the end of one run in which nothing succeeds, although requests do in the other.
+    /// Returns whether two runs get different amounts done. The runs share their random numbers, so the difference is
+    /// often clearer in how little it varies over time than in the totals.
+    fn rates_differ(&self, count: &dyn Fn(&Sample) -> u64) -> bool {
+        const MIN_UNITS: f64 = 4.0;
+        let totals = self.totals.each_ref().map(count);
+        if counts_differ(totals) {
+            return true;
+        }
+        let sum = |samples: &[Sample]| samples.iter().map(count).sum::<u64>() as f64;
+        let [with, without] = self.sides.map(|side| side.chunks_exact(Instruments::PER_UNIT));
+        let (mut units, mut differences, mut squares) = (0.0, 0.0, 0.0);
+        for (a, b) in with.zip(without) {
+            let difference = sum(a) - sum(b);
+            units += 1.0;
+            differences += difference;
+            squares += difference * difference;
+        }
+        let gap = totals[0].abs_diff(totals[1]);
+        let is_large = gap >= MIN_EVENTS && gap as f64 >= RATE_CHANGE * totals[0].max(totals[1]) as f64;
+        let scatter = (squares - differences * differences / units).max(0.0).sqrt();
+        units >= MIN_UNITS && is_large && differences.abs() > STANDARD_ERRORS * scatter
+    }
+
+    /// Returns the number of samples at the end of one run without any event, if the other run had several in them.
+    fn silence(&self, own: usize, count: &dyn Fn(&Sample) -> u64) -> Option<usize> {
+        let active = self.sides[own].iter().rposition(|sample| count(sample) > 0).map_or(0, |last| last + 1);
+        let others = &self.sides[1 - own][active..];
+        let is_stopped = others.len() >= Instruments::PER_UNIT && others.iter().map(count).sum::<u64>() >= MIN_MISSED;
+        is_stopped.then_some(others.len())
+    }
+
     fn standstill(&self) -> Option<Consequence> {
-        let is_stopped = |own: usize| {
-            let active = self.sides[own].iter().rposition(|sample| sample.succeeded > 0).map_or(0, |last| last + 1);
-            let others = &self.sides[1 - own][active..];
-            others.len() >= Instruments::PER_UNIT
-                && others.iter().map(|sample| sample.succeeded).sum::<u64>() >= MIN_EVENTS
-        };
         let with = &self.totals[0];
-        if is_stopped(0) {
+        if self.silence(0, &|sample| sample.succeeded).is_some() {
             return Some(Consequence::Standstill(with.end.since(with.last_success.unwrap_or(self.start))));
         }
-        is_stopped(1).then_some(Consequence::Resumption)
+        self.silence(1, &|sample| sample.succeeded).map(|_| Consequence::Resumption)
     }
 
     fn failures(&self) -> Option<Consequence> {
@@ -176,7 +218,7 @@ impl Comparison<'_> {
 
     fn patience(&self) -> Micros {
         let slowest = self.totals.iter().filter_map(|total| Some(total.slowest?.latency)).min();
-        self.instruments.patience(slowest.unwrap_or_default())
+        self.instruments.patience(slowest.unwrap_or_default().scaled(PATIENCE_PERMILLE))
     }
 
     fn stuck_counts(&self) -> [u64; 2] {
@@ -215,7 +257,13 @@ impl Comparison<'_> {
     fn level(&self, index: usize, indicator: &'static Indicator) -> Option<Consequence> {
         let counts = self.totals.each_ref().map(|total| total.points[index].count);
         let is_different = match &indicator.signal {
-            Signal::Progress(_) | Signal::Counter(_) => counts_differ(counts),
+            Signal::Progress(_) | Signal::Counter(_) => {
+                let count = |sample: &Sample| sample.points[index].count;
+                if let Some(samples) = self.silence(0, &count) {
+                    return Some(Consequence::Stop { indicator, duration: self.duration(samples) });
+                }
+                self.rates_differ(&count) || self.silence(1, &count).is_some()
+            }
             Signal::Errors(_) => self.is_notable(counts),
             Signal::Mean(_, scale) | Signal::Gauge(_, scale) => return self.mean(index, indicator, scale),
             Signal::Condition(..) => false,

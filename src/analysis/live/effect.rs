@@ -4,12 +4,12 @@ use std::mem::discriminant;
 use std::ops::Range;
 use std::rc::Rc;
 
-use crate::model::{Record, RecordKind, World};
+use crate::model::{Record, RecordKind, World, find_kind};
 use crate::scenario::SimAction;
 use crate::sim::{Micros, NodeId, Status, Time};
 use crate::timeline::{TimedAction, Timeline};
 
-use super::consequences::{Consequence, RECENT, consequences};
+use super::consequences::{Consequence, RECENT, Statistic, consequences};
 use super::instruments::Instruments;
 use super::sample::{Request, Sample, last, total};
 use super::track::{Track, is_alike};
@@ -26,8 +26,10 @@ pub(crate) enum Progress {
     /// The runs still differ, or may yet.
     #[default]
     Ongoing,
-    /// The runs have recently been alike.
+    /// The last few seconds alone show no clear difference.
     Settled,
+    /// Besides, the harm was of a kind that ends, and it has.
+    Recovered,
     /// The measurement has ended after so long.
     Ended(Micros),
 }
@@ -37,14 +39,20 @@ pub(crate) enum Progress {
 pub(crate) enum Mechanism {
     /// So many of its group's members can reach each other, and the group needs so many.
     Quorum { connected: usize, members: usize, needed: usize },
-    /// Without the action it would have served nothing, and it served this share of its group's messages.
+    /// It is new or repaired, and has handled this share of its group's messages.
     Share(f64),
+    /// It is a client, and has started so many requests with the action and without it.
+    Requests([u64; 2]),
+    /// Without the action, it would not have sent or received anything either.
+    Idle,
     /// The rest of its group served what it did not.
     TakenOver,
     /// So many messages to it were lost.
     Lost(u64),
     /// So many more calls were retried.
     Retries(u64),
+    /// Nothing has changed, so it may help to know what it does: this sentence.
+    Role(&'static str),
 }
 
 #[derive(Clone, Default)]
@@ -158,13 +166,15 @@ impl EffectStudy {
         if effect.measured >= instruments.units(HORIZON_UNITS) {
             effect.progress = Progress::Ended(effect.measured);
         } else if is_quiet && effect.measured >= instruments.units(SETTLING_UNITS) {
-            effect.progress = Progress::Settled;
+            let has_recovered =
+                !effect.consequences.is_empty() && effect.consequences.iter().all(|harm| has_ended(harm, sides[0]));
+            effect.progress = if has_recovered { Progress::Recovered } else { Progress::Settled };
         }
         effect.response = response(sides);
         let totals = sides.map(total);
         effect.mechanisms.extend(self.quorum(&timeline.run().world));
         if count >= Instruments::PER_UNIT {
-            effect.mechanisms.extend(self.mechanisms(&totals, &timeline.run().world));
+            effect.mechanisms.extend(self.mechanisms(&totals, &timeline.run().world, effect.consequences.is_empty()));
         }
         effect.example = effect.consequences.iter().find_map(|consequence| example(consequence, &totals[0]));
         effect
@@ -182,7 +192,7 @@ impl EffectStudy {
         ) {
             return None;
         }
-        let node = world.node(self.with.watched?)?;
+        let node = world.node(world.find(self.action().user_strings().first()?)?)?;
         let quorum = self.with.instruments.quorums.iter().find(|quorum| quorum.kind == node.kind)?;
         let members = world.members(node.template as usize);
         // After a change of membership, only the protocol knows which nodes count.
@@ -201,26 +211,57 @@ impl EffectStudy {
         Some(Mechanism::Quorum { connected, members: members.len(), needed: (quorum.size)(members.len()) })
     }
 
-    fn mechanisms(&self, [with, without]: &[Sample; 2], world: &World) -> Vec<Mechanism> {
+    fn mechanisms(&self, [with, without]: &[Sample; 2], world: &World, is_unaffected: bool) -> Vec<Mechanism> {
         let mut found = Vec::new();
-        let group = self.with.watched.and_then(|id| world.group_index(id));
-        let has_peers = group.is_some_and(|group| world.members(group as usize).len() > 1);
+        let (own, other) = (&with.watched, &without.watched);
         let is_added = matches!(self.action(), SimAction::Add { .. });
-        if has_peers && without.own_work == 0 && (with.own_work > 0 || is_added && with.peer_work > 0) {
-            found.push(Mechanism::Share(with.own_work as f64 / (with.own_work + with.peer_work) as f64));
-        }
-        let missed = without.own_work.saturating_sub(with.own_work);
-        let gained = with.peer_work.saturating_sub(without.peer_work);
-        if missed > without.own_work / 2 && missed > 2 && 2 * gained >= missed {
+        let is_fault = self.action().repair(world).is_some() || matches!(self.action(), SimAction::Remove { .. });
+        // Without the action, another node may get the ID of the one that it adds.
+        let started = [own.started, if is_added { 0 } else { other.started }];
+        // A node that only forwards messages serves none.
+        let [handled, by_others] = if own.served == [0, 0] { own.received } else { own.served };
+        let missed = other.served[0].saturating_sub(own.served[0]);
+        if started[0] != started[1] {
+            found.push(Mechanism::Requests(started));
+        } else if !is_fault && by_others > 0 {
+            found.push(Mechanism::Share(handled as f64 / (handled + by_others) as f64));
+        } else if is_fault
+            && missed > 2
+            && 2 * missed > other.served[0]
+            && 2 * own.served[1] >= 2 * other.served[1] + missed
+        {
             found.push(Mechanism::TakenOver);
+        } else if is_fault && self.with.watched.is_some() && other.received[0] + other.sent == 0 {
+            found.push(Mechanism::Idle);
         }
         if with.retries > 2 * without.retries {
             found.push(Mechanism::Retries(with.retries - without.retries));
         }
-        if with.lost > 0 && without.lost == 0 {
-            found.push(Mechanism::Lost(with.lost));
+        let node = self.with.watched.and_then(|id| world.node(id));
+        let is_alone = node.is_some_and(|node| world.members(node.template as usize).len() == 1);
+        if is_fault && is_unaffected && is_alone {
+            found.extend(node.and_then(|node| find_kind(node.kind)).map(|kind| Mechanism::Role(kind.about)));
+        }
+        if is_fault && own.lost > 0 && other.lost == 0 {
+            found.push(Mechanism::Lost(own.lost));
         }
         found
+    }
+}
+
+/// Returns whether a consequence is harm that the last samples no longer have, although requests succeed in them.
+fn has_ended(consequence: &Consequence, with: &[Sample]) -> bool {
+    let recent = last(with, RECENT);
+    let sum = total(recent);
+    match consequence {
+        Consequence::Problem { .. } => {
+            recent.iter().flat_map(|sample| &sample.points).all(|point| point.problem().is_none())
+        }
+        Consequence::Failures { failed: [own, other], .. } => own > other && sum.failed == 0 && sum.succeeded > 0,
+        Consequence::Latency { statistic: Statistic::Max, values: [own, other] } => {
+            own > other && sum.succeeded > 0 && sum.slowest_latency() <= *other
+        }
+        _ => false,
     }
 }
 

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::model::state::{Condition, Indicator, Scope, Signal};
-use crate::sim::{Status, Time};
+use crate::sim::{NodeId, Status, Time};
 use crate::timeline::Timeline;
 
 use super::instruments::Instruments;
@@ -16,8 +16,8 @@ const LEAD_UNITS: u64 = 12;
 /// A figure covers this many samples. One about requests covers up to 4 times as many, until it has enough requests.
 const WINDOW: usize = 3 * Instruments::PER_UNIT;
 const MIN_REQUESTS: u64 = 10;
-/// A lower share of successes is unhealthy.
-const MIN_SUCCESS: f64 = 0.98;
+/// A request is stuck once it has taken this many thousandths of the time of the slowest success.
+const PATIENCE_PERMILLE: u64 = 2_000;
 /// Work has stopped after this many of its usual gaps without any.
 const SILENT_GAPS: usize = 8;
 const TAIL_QUANTILE: f64 = 0.99;
@@ -131,8 +131,13 @@ impl HealthLog {
             figures.push(figure);
         }
         let running = run.world.nodes().filter(|(_, node)| node.status == Status::Up).count();
-        let is_bad = run.world.nodes().any(|(_, node)| matches!(node.status, Status::Crashed | Status::Paused));
-        if figures.len() < MAX_FIGURES {
+        // The other figures take a moment to show that a whole group is gone.
+        let is_down = |id: &NodeId| {
+            run.world.node(*id).is_some_and(|node| matches!(node.status, Status::Crashed | Status::Paused))
+        };
+        let mut groups = (0..run.world.templates().len()).map(|group| run.world.members(group));
+        if figures.len() < MAX_FIGURES || groups.any(|members| !members.is_empty() && members.iter().all(is_down)) {
+            let is_bad = run.world.nodes().any(|(id, _)| is_down(&id));
             let now = Value { number: Some(running as f64), is_bad, ..Value::default() };
             figures.push(Figure { topic: Topic::NodesUp, now, history: Vec::new() });
         }
@@ -175,7 +180,7 @@ fn read_requests(samples: &[Sample], instruments: &Instruments) -> (Value, Value
     let (mut window, stuck) = loop {
         let window = total(last(samples, length));
         // Like a failure, a stuck request counts for one window.
-        let patience = instruments.patience(window.slowest_latency()).0;
+        let patience = instruments.patience(window.slowest_latency().scaled(PATIENCE_PERMILLE)).0;
         let stuck = patience..patience + length as u64 * instruments.step.0;
         let ended = window.succeeded + window.failed + count_within(&window.waits, stuck.clone());
         if ended >= MIN_REQUESTS || length >= 4 * WINDOW {
@@ -187,7 +192,11 @@ fn read_requests(samples: &[Sample], instruments: &Instruments) -> (Value, Value
     let requests = window.succeeded + window.failed + stuck_count;
     let is_blocked = requests == 0 && count_within(&window.waits, stuck.start..u64::MAX) > 0;
     let share = (requests > 0 || is_blocked).then(|| window.succeeded as f64 / requests.max(1) as f64);
-    let success = Value { number: share, is_bad: share.is_some_and(|share| share < MIN_SUCCESS), ..Value::default() };
+    let success = Value {
+        number: share,
+        is_bad: share.is_some_and(|share| share < instruments.min_success()),
+        ..Value::default()
+    };
 
     window.latencies.extend(window.waits.iter().filter(|(wait, _)| stuck.contains(wait) || is_blocked));
     merge(&mut window.latencies);

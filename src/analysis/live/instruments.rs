@@ -56,8 +56,12 @@ impl Instruments {
         Micros(self.unit.0 * count)
     }
 
-    /// Returns the wait from which a request counts as stuck, given the slowest one that succeeded.
-    pub fn patience(&self, slowest: Micros) -> Micros {
-        Micros(super::sample::two_digits(self.unit.0.max(2 * slowest.0)))
+    /// Returns the wait from which a request counts as stuck, given the longest that is normal.
+    pub fn patience(&self, normal: Micros) -> Micros {
+        Micros(super::sample::two_digits(self.unit.max(normal).0))
+    }
+
+    pub fn min_success(&self) -> f64 {
+        self.workloads.iter().map(|workload| workload.min_success).fold(1.0, f64::min)
     }
 }

@@ -24,6 +24,30 @@ pub(super) struct Point {
     pub condition: Option<Condition>,
 }
 
+/// What the watched node did. A pair of counts is its own, and that of the rest of its group.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Activity {
+    pub served: [u64; 2],
+    pub received: [u64; 2],
+    pub sent: u64,
+    /// The messages that were lost on the way to it.
+    pub lost: u64,
+    /// The requests that it started as a client.
+    pub started: u64,
+}
+
+impl Activity {
+    fn add(&mut self, other: &Activity) {
+        for index in 0..2 {
+            self.served[index] += other.served[index];
+            self.received[index] += other.received[index];
+        }
+        self.sent += other.sent;
+        self.lost += other.lost;
+        self.started += other.started;
+    }
+}
+
 #[derive(Clone, Default)]
 pub(super) struct Sample {
     pub end: Time,
@@ -41,11 +65,7 @@ pub(super) struct Sample {
     pub points: Vec<Point>,
     /// The first milestone of each name, and the first note of each node.
     pub events: Vec<Record>,
-    /// The messages that the watched node served, those that the rest of its group served, and those lost on the way
-    /// to it.
-    pub own_work: u64,
-    pub peer_work: u64,
-    pub lost: u64,
+    pub watched: Activity,
     pub retries: u64,
     /// The number of violations since the start of the run.
     pub violations: usize,
@@ -105,9 +125,7 @@ pub(super) fn total(samples: &[Sample]) -> Sample {
         }
         total.last_success = sample.last_success.or(total.last_success);
         total.last_failure = sample.last_failure.or(total.last_failure);
-        total.own_work += sample.own_work;
-        total.peer_work += sample.peer_work;
-        total.lost += sample.lost;
+        total.watched.add(&sample.watched);
         total.retries += sample.retries;
         for (sum, point) in total.points.iter_mut().zip(&sample.points) {
             sum.count += point.count;

@@ -158,7 +158,9 @@ impl Track {
     }
 
     fn observe(&mut self, record: Record) {
-        let world = &self.run.world;
+        if let Some(watched) = self.watched {
+            self.observe_activity(&record, watched);
+        }
         match &record.what {
             RecordKind::Measure { name, value } => {
                 self.observe_metric(name, *value);
@@ -167,19 +169,24 @@ impl Track {
             RecordKind::Fact(event) if event.is_milestone() => self.keep_event(record),
             RecordKind::Fact(event) => self.observe_request(&record, event.name(), None),
             RecordKind::Note(_) => self.keep_event(record),
-            RecordKind::Served { .. } => match self.watched {
-                Some(watched) if watched == record.node => self.current.own_work += 1,
-                Some(watched) if world.group_index(watched) == world.group_index(record.node) => {
-                    self.current.peer_work += 1;
-                }
-                _ => {}
-            },
-            RecordKind::Lost { to, .. } if Some(*to) == self.watched => self.current.lost += 1,
             RecordKind::Crashed { .. } | RecordKind::Removed { .. } => {
                 if let Some(open) = self.open.get_mut(record.node.0 as usize) {
                     open.clear();
                 }
             }
+            _ => {}
+        }
+    }
+
+    fn observe_activity(&mut self, record: &Record, watched: NodeId) {
+        let (world, activity) = (&self.run.world, &mut self.current.watched);
+        let is_own = record.node == watched;
+        let is_in_group = || u64::from(world.group_index(watched) == world.group_index(record.node));
+        match record.what {
+            RecordKind::Served { .. } => activity.served[usize::from(!is_own)] += is_in_group(),
+            RecordKind::Arrived { .. } => activity.received[usize::from(!is_own)] += is_in_group(),
+            RecordKind::Sent { .. } => activity.sent += u64::from(is_own),
+            RecordKind::Lost { to, .. } => activity.lost += u64::from(to == watched),
             _ => {}
         }
     }
@@ -195,8 +202,8 @@ impl Track {
         self.current.retries += u64::from(name == "retries");
         for (indicator, point) in self.instruments.indicators.iter().zip(&mut self.current.points) {
             let is_read = match &indicator.signal {
-                Signal::Progress(metric) | Signal::Mean(metric, _) => *metric == name,
-                Signal::Errors(metrics) => metrics.contains(&name),
+                Signal::Mean(metric, _) => *metric == name,
+                Signal::Progress(metrics) | Signal::Errors(metrics) => metrics.contains(&name),
                 Signal::Counter(_) | Signal::Gauge(..) | Signal::Condition(..) => false,
             };
             if is_read {
@@ -215,6 +222,7 @@ impl Track {
         self.open.resize(self.open.len().max(client + 1), Vec::new());
         let open = &mut self.open[client];
         if name == workload.started {
+            self.current.watched.started += u64::from(self.watched == Some(record.node));
             return open.push((record.at, record.id));
         }
         let has_failed = workload.failed.contains(&name);

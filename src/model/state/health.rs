@@ -25,13 +25,25 @@ pub(crate) struct Workload {
     pub succeeded: &'static str,
     /// A metric holds the request's latency. An event ends the client's oldest request.
     pub failed: &'static [&'static str],
+    /// The lowest healthy share of successes.
+    pub min_success: f64,
 }
 
 impl Workload {
+    /// The lowest healthy share of successes, unless the protocol lets requests fail in normal operation.
+    pub const NEARLY_ALL: f64 = 0.98;
+
     /// Describes a client that reports its operations as [`Event::Operation`](crate::model::Event::Operation).
     pub const fn of_operations(client: &'static str) -> Workload {
         let noun = ["operation", "operations"];
-        Workload { client, noun, started: "invoke", succeeded: "latency", failed: &["fail", "info"] }
+        Workload {
+            client,
+            noun,
+            started: "invoke",
+            succeeded: "latency",
+            failed: &["fail", "info"],
+            min_success: Workload::NEARLY_ALL,
+        }
     }
 }
 
@@ -57,8 +69,8 @@ pub(crate) struct Indicator {
 }
 
 pub(crate) enum Signal {
-    /// The samples of a metric per second. The system is stuck if they stop.
-    Progress(&'static str),
+    /// The samples of these metrics per second. The system is stuck if they stop.
+    Progress(&'static [&'static str]),
     /// Like `Progress`, for a total that the nodes hold.
     Counter(fn(&Scope) -> u64),
     /// The samples of these metrics per second. Each is a failure.
@@ -85,6 +97,9 @@ impl Scale {
     pub const fn count(limit: f64) -> Scale {
         Scale { normal: (0.0, limit), resolution: limit / 2.0, format: format_number }
     }
+
+    /// Describes a number of things that may be high in a healthy system, and of which each one matters.
+    pub const ANY_COUNT: Scale = Scale { normal: (0.0, f64::MAX), resolution: 0.6, format: format_number };
 
     /// Describes a duration that is healthy up to `limit`.
     pub const fn duration(limit: Micros) -> Scale {

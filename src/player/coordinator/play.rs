@@ -9,13 +9,24 @@ use crate::scenario::{Document, EVENTS_SETTING};
 use crate::sim::{Time, Value};
 use crate::timeline::Timeline;
 
-use super::{Player, RunState};
+use super::{Player, RunState, playback_time};
 
 /// The steps that each measurement takes in a frame, besides those that keep up with playback.
 const STEPS_PER_FRAME: u64 = 2_000;
 /// With the tools open, health is measured up to this multiple of the scenario's speed, because it simulates the run
 /// a second time.
 const MAX_MONITORED_SPEEDUP: f64 = 4.0;
+
+/// A new run starts this far in, so that it has a leader and a history. In seconds of playback, as are the next two.
+const WARM_UP_SECONDS: f64 = 8.0;
+/// Playback keeps a steady speed for this long after an action, so that its effect unfolds, and after a followed exchange.
+const STEADY_AFTER_ACTION: f64 = 14.0;
+const STEADY_AFTER_EXCHANGE: f64 = 6.0;
+
+/// Returns the speed where nothing is followed. A scenario's own speed is meant for reading single messages.
+fn steady_speed(document: &Document) -> f64 {
+    (2.0 * document.speed).min(document.speed.max(1.0))
+}
 
 /// Returns the settings that turn off a lesson's scheduled faults. Events at the very start build the system, and stay.
 fn unscripted(document: &Document) -> Vec<(String, Value)> {
@@ -64,9 +75,7 @@ impl Player {
         self.leave_step();
         self.play.is_calm = true;
         self.viewport.set_wire(None);
-        if !self.state.playback.is_chosen() {
-            self.dispatch_story(StoryAction::AutoSpeed);
-        }
+        self.set_play_speed();
         if has_step {
             self.guide.attempt.is_holding = false;
             self.state.playback.play_forward(&mut self.timeline);
@@ -85,6 +94,7 @@ impl Player {
         }
         self.is_pristine = false;
         self.enter_play();
+        self.seek(Time::ZERO + playback_time(WARM_UP_SECONDS, self.speed()));
     }
 
     /// Enters Play in an embed that asks for it, with the run of its link.
@@ -119,10 +129,37 @@ impl Player {
     pub(super) fn prefer_calm(&mut self) {
         let document = self.timeline.document();
         self.play.is_calm = document.lesson.is_none() || !document.guided_steps().is_empty();
-        if self.is_in_play() && !self.state.playback.is_chosen() {
-            self.state.playback.set_automatic();
+        if self.is_in_play() {
+            self.set_play_speed();
         }
         self.sync();
+    }
+
+    fn set_play_speed(&mut self) {
+        if !self.state.playback.is_chosen() {
+            self.dispatch_story(StoryAction::AutoSpeed);
+        }
+    }
+
+    /// Returns the speed at which Auto plays what it does not follow.
+    pub(super) fn base_speed(&self) -> f64 {
+        let document = self.timeline.document();
+        match self.guided_step() {
+            Some(step) => step.speed(document),
+            None if self.is_calm() => steady_speed(document),
+            None => document.speed,
+        }
+    }
+
+    /// Returns whether Auto should not slow down for an exchange now.
+    pub(super) fn wants_steady_speed(&self) -> bool {
+        let now = self.timeline.now();
+        let is_recent = |at: Time, seconds: f64| at <= now && now < at + playback_time(seconds, self.speed());
+        let last_action = self.timeline.actions()[..self.timeline.applied_count()].last();
+        let has_acted = last_action.is_some_and(|timed| is_recent(timed.at, STEADY_AFTER_ACTION));
+        let has_followed =
+            self.narrator.passage.as_ref().is_some_and(|story| is_recent(story.to, STEADY_AFTER_EXCHANGE));
+        self.is_calm() && (has_acted || has_followed)
     }
 
     /// Returns the ID of what the cards hold in Play.

@@ -83,6 +83,7 @@ impl Player {
             && !self.state.playback.is_backward()
             && self.has_auto_speed()
             && self.pacing_story().is_none()
+            && !self.wants_steady_speed()
             && self.upcoming_action().is_none();
         let clip = self.clip.as_ref().filter(|clip| clip.contains(&now));
         is_wanted.then(|| clip.map_or(Goal::Passage(now), |clip| Goal::Clip(clip.start, clip.end)))
@@ -283,8 +284,7 @@ impl Player {
         let now = self.timeline.now();
         match action {
             StoryAction::AutoSpeed => {
-                let default = self.guided_step().map(|step| step.speed(self.timeline.document()));
-                self.state.playback.set_default_speed(default.unwrap_or(self.timeline.document().speed));
+                self.state.playback.set_default_speed(self.base_speed());
                 self.state.playback.set_automatic();
                 self.narrator.experiment = None;
                 self.narrator.passage = None;

@@ -113,7 +113,7 @@ pub fn answer(player: &Player) -> Option<AnswerModel> {
     let mut explanations = explain(effect, actions.first()?, timeline);
     // No effect is not the same as healthy.
     if effect.consequences.is_empty() && effect.measured >= Micros::secs(1) && !player.is_following() {
-        explanations.splice(0..0, alarm(player).map(|figure| tr!("Still unhealthy ({figure}).")));
+        explanations.splice(0..0, alarm(player).map(|figure| tr!("The system is not healthy ({figure}).")));
     }
     let has_failures = effect.consequences.iter().any(|consequence| match consequence {
         Consequence::Failures { failed: [own, other], .. } => own > other,

@@ -2,7 +2,7 @@
 
 use crate::analysis::live::{Consequence, Effect, Mechanism, Progress, Statistic};
 use crate::model::state::{Indicator, Signal, format_duration, format_number, format_percent};
-use crate::player::text::sentence_case;
+use crate::player::text::capitalize;
 use crate::scenario::SimAction;
 use crate::sim::{Micros, PlainNumber};
 use crate::timeline::{TimedAction, Timeline};
@@ -54,7 +54,7 @@ pub fn describe_change(effect: &Effect) -> String {
         return match effect.progress {
             _ if effect.measured == Micros::ZERO => String::new(),
             Progress::Ongoing => tr!("No clear effect so far."),
-            Progress::Settled | Progress::Ended(_) => {
+            Progress::Settled | Progress::Recovered | Progress::Ended(_) => {
                 tr!("It had no clear effect in {}.", format_duration(effect.measured))
             }
         };
@@ -65,8 +65,9 @@ pub fn describe_change(effect: &Effect) -> String {
     };
     match effect.progress {
         Progress::Ongoing => tr!("So far, {change}."),
-        Progress::Settled => tr!("After that, {change}. The effect has passed."),
-        Progress::Ended(after) => tr!("After {}, {change}.", format_duration(after)),
+        Progress::Settled => tr!("In the {} since, {change}.", format_duration(effect.measured)),
+        Progress::Recovered => tr!("{}. The system has recovered.", capitalize(&change)),
+        Progress::Ended(after) => tr!("In the first {}, {change}.", format_duration(after)),
     }
 }
 
@@ -78,7 +79,16 @@ fn clause(consequence: &Consequence, effect: &Effect) -> String {
         Consequence::Problem { clause, duration } => tr!("{clause} for about {}", format_duration(duration)),
         Consequence::Recovery { clause, after } => tr!("{clause} within {}", format_duration(after)),
         Consequence::Standstill(duration) => tr!("no {request} has succeeded for {}", format_duration(duration)),
+        Consequence::Stop { indicator, duration } => {
+            tr!("{} have been at 0 for about {}", indicator.title, format_duration(duration))
+        }
         Consequence::Resumption => tr!("{requests} succeed again"),
+        Consequence::Failures { failed: [failed, other], .. } if failed < other => {
+            tr!("{} fewer {requests} failed", other - failed)
+        }
+        Consequence::Stuck { waiting: [waiting, other], .. } if waiting < other => {
+            tr!("{} fewer {requests} are stuck waiting", other - waiting)
+        }
         Consequence::Failures { failed: [failed, 0], ended, within } => {
             tr!("{failed} of {} failed within {}", counted(ended), format_duration(within))
         }
@@ -125,7 +135,7 @@ pub fn explain(effect: &Effect, acted: &TimedAction, timeline: &Timeline) -> Vec
     if let Some(Consequence::Violation(index)) = effect.consequences.first()
         && let Some(violation) = run.violations().get(*index)
     {
-        sentences.push(sentence_case(&tr!("Violation: {}", violation.told)));
+        sentences.push(tr!("Violation: {}.", violation.told.trim_end_matches('.')));
     }
     if let Some(event) = &effect.response {
         let delay = format_duration(event.at.since(acted.at));
@@ -144,6 +154,12 @@ pub fn explain(effect: &Effect, acted: &TimedAction, timeline: &Timeline) -> Vec
             Mechanism::Share(share) => {
                 tr!("{node} has done {} of its group's work.", format_percent((share as f32).max(0.01)))
             }
+            Mechanism::Requests([own, other]) => {
+                let noun = effect.noun[usize::from(own != 1)];
+                tr!("It has started {own} {noun} instead of {other}.")
+            }
+            Mechanism::Idle => tr!("It would have been idle anyway."),
+            Mechanism::Role(about) => tr!("Its role: {about}"),
             Mechanism::TakenOver => tr!("The rest of its group took over its work."),
             Mechanism::Lost(count) => tr_count!(count, "{} message to it was lost.", "{} messages to it were lost."),
             Mechanism::Retries(count) => tr_count!(count, "It caused {} retry.", "It caused {} retries."),

@@ -24,7 +24,7 @@ pub(super) const HEALTH: Health = Health {
                 Scale { normal: (25.0, 55.0), resolution: 3.0, format: |value| tr!("{} mmHg", format_number(value)) },
             ),
         ),
-        Indicator::new("heart", "heartbeats per second", Signal::Progress("beats")),
+        Indicator::new("heart", "heartbeats per second", Signal::Progress(&["beats"])),
         Indicator::new(
             "brain",
             "blood sugar",

@@ -8,7 +8,7 @@ pub(super) const HEALTH: Health = Health {
     indicators: &[
         Indicator::new(
             "phone",
-            "phones in a call",
+            "the number of phones in a call",
             Signal::Gauge(calls, Scale { normal: (0.01, f64::MAX), resolution: 1.0, format: format_number }),
         ),
         Indicator::new("phone", "failed calls per second", Signal::Errors(&["blocked", "dropped", "unanswered"])),

@@ -9,7 +9,8 @@ pub(super) const HEALTH: Health = Health {
         started: "written",
         succeeded: "accepted",
         failed: &[],
+        min_success: Workload::NEARLY_ALL,
     }],
-    indicators: &[Indicator::new("client", "deliveries per second", Signal::Progress("shown"))],
+    indicators: &[Indicator::new("client", "deliveries per second", Signal::Progress(&["shown"]))],
     ..Health::NONE
 };

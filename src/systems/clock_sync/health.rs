@@ -10,7 +10,7 @@ pub(super) const HEALTH: Health = Health {
             "the clock skew",
             Signal::Mean("spread of clocks", Scale::duration(Micros::ms(50))),
         ),
-        Indicator::new("time-client", "synchronizations per second", Signal::Progress("offset found")),
+        Indicator::new("time-client", "synchronizations per second", Signal::Progress(&["offset found"])),
         Indicator::new(
             "stamped-register",
             "lost writes per second",

@@ -4,7 +4,7 @@ use crate::model::state::{Health, Indicator, Signal};
 
 pub(super) const HEALTH: Health = Health {
     indicators: &[
-        Indicator::new("host", "segments delivered per second", Signal::Progress("delivered")),
+        Indicator::new("host", "segments delivered per second", Signal::Progress(&["delivered"])),
         Indicator::new("router", "undeliverable packets per second", Signal::Errors(&["no way", "ttl expired"])),
     ],
     ..Health::NONE

@@ -11,6 +11,7 @@ pub(super) const HEALTH: Health = Health {
             started: "arrivals",
             succeeded: "sojourn",
             failed: &[],
+            min_success: Workload::NEARLY_ALL,
         },
     ],
     ..Health::NONE

@@ -11,7 +11,7 @@ pub(super) const HEALTH: Health = Health {
             "the number of outdated keys",
             Signal::Gauge(outdated_keys, Scale::count(6.0)),
         ),
-        Indicator::new("merkle-replica", "writes per second", Signal::Progress("writes")),
+        Indicator::new("merkle-replica", "writes per second", Signal::Progress(&["writes"])),
     ],
     ..Health::NONE
 };

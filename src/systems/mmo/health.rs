@@ -1,12 +1,22 @@
-//! The system's health: the ticks of its zone servers.
+//! The system's health: the players and the ticks of its zone servers.
 
-use crate::model::state::{Health, Indicator, Scale, Signal};
+use crate::model::state::{Health, Indicator, Scale, Scope, Signal, format_number};
 use crate::sim::Micros;
+
+use super::zone_server::ZoneServer;
 
 pub(super) const HEALTH: Health = Health {
     indicators: &[
+        Indicator::new("zone-server", "the number of players in a zone", Signal::Gauge(players, PLAYERS)),
         Indicator::new("zone-server", "the time per tick", Signal::Mean("tick", Scale::duration(Micros::ms(50)))),
-        Indicator::new("zone-server", "ticks per second", Signal::Progress("tick")),
+        Indicator::new("zone-server", "ticks per second", Signal::Progress(&["tick"])),
     ],
     ..Health::NONE
 };
+
+/// A player is in no zone during a handover, so a few may be missing at any time.
+const PLAYERS: Scale = Scale { normal: (1.0, f64::MAX), resolution: 3.0, format: format_number };
+
+fn players(scope: &Scope) -> f64 {
+    scope.all::<ZoneServer>().iter().filter_map(|zone| Some(zone.state?.handover.players().len())).sum::<usize>() as f64
+}

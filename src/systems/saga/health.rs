@@ -9,6 +9,8 @@ pub(super) const HEALTH: Health = Health {
         started: "sagas begun",
         succeeded: "time of a whole saga",
         failed: &["time of an undone saga"],
+        // A service declines some steps by design.
+        min_success: 0.15,
     }],
     ..Health::NONE
 };

@@ -9,6 +9,7 @@ pub(super) const HEALTH: Health = Health {
         started: "arrivals",
         succeeded: "sojourn",
         failed: &["refused", "abandoned"],
+        min_success: Workload::NEARLY_ALL,
     }],
     ..Health::NONE
 };

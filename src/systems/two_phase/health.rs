@@ -9,6 +9,8 @@ pub(super) const HEALTH: Health = Health {
         started: "tx-began",
         succeeded: "commit",
         failed: &["abort"],
+        // A transaction aborts whenever it finds an account locked.
+        min_success: 0.3,
     }],
     ..Health::NONE
 };

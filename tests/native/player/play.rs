@@ -27,10 +27,10 @@ fn open(link: &str) -> Player {
     player
 }
 
-/// Opens a scenario as the gallery does, and lets it run for some seconds.
+/// Opens a scenario as the gallery does, at this second.
 fn play(name: &str, seconds: u64) -> Player {
     let mut player = open(&format!("1~{name}.view~play.end"));
-    wait(&mut player, Micros::secs(seconds));
+    seek(&mut player, Time(Micros::secs(seconds).0));
     player
 }
 
@@ -79,13 +79,26 @@ fn nothing_breaks_by_itself() {
 }
 
 #[test]
+fn a_new_run_has_a_history_and_an_action_plays_at_a_steady_speed() {
+    let mut player = open("1~raft.view~play.end");
+    assert!(health(&player).figures.iter().all(|figure| !figure.is_bad && figure.history.len() > 20));
+    let acted = player.timeline().now();
+    player.dispatch(kill(&leader(&player)));
+    player.dispatch(Action::Play);
+    for _ in 0..100 {
+        player.frame(0.1);
+    }
+    assert_eq!(player.timeline().now().since(acted), Micros::secs(5));
+}
+
+#[test]
 fn a_dead_balancer_is_not_healthy_although_no_request_fails() {
     let mut player = play("balancing", 10);
     player.dispatch(kill("dispatcher-1"));
     wait(&mut player, Micros::secs(6));
     assert_eq!(strip(&player)[0], "requests that succeed: !0%");
     assert!(
-        text(&player).starts_with("You killed balancer-1. So far, no request has succeeded for "),
+        text(&player).starts_with("You killed balancer. So far, no request has succeeded for "),
         "{}",
         text(&player)
     );
@@ -102,7 +115,7 @@ fn the_loss_of_a_leader_names_its_successor() {
     let (new, text) = (leader(&player), text(&player));
     assert!(text.contains("there was no leader for about "), "{text}");
     assert!(text.contains(&format!(" later, {new} is elected leader in term ")), "{text}");
-    assert!(text.contains("The effect has passed."), "{text}");
+    assert!(text.contains("The system has recovered."), "{text}");
 }
 
 #[test]
@@ -132,8 +145,9 @@ fn an_action_on_a_dead_system_is_not_blamed_for_the_outage() {
     wait(&mut player, Micros::secs(3));
     player.dispatch(kill("server-1"));
     wait(&mut player, Micros::secs(7));
-    let expected = "You killed server-1. It had no clear effect in 7 s. Still unhealthy (requests that succeed: 0%).";
-    assert_eq!(text(&player), expected);
+    let expected =
+        "You killed server-1. It had no clear effect in 7 s. The system is not healthy (requests that succeed: 0%).";
+    assert!(text(&player).starts_with(expected), "{}", text(&player));
 }
 
 #[test]

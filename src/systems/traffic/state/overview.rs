@@ -27,6 +27,11 @@ pub fn cards(scope: &Scope) -> Vec<Card> {
         let copies = cache.state.map_or(0, |state| state.cache.entries.len());
         cards.push(Card::new(cache.id).headline(tr_count!(copies, "{} copy", "{} copies")));
     }
+    for card in &mut cards {
+        if scope.label(card.node).down {
+            *card = Card::new(card.node);
+        }
+    }
     cards
 }
 

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use faultline::model::{Record, RecordKind};
 use faultline::player::Player;
 use faultline::scenario::Run;
-use faultline::sim::Time;
+use faultline::sim::{NodeId, Time};
 
 /// Each kind of client, with the metric of a success and the names of a failure.
 const CLIENTS: [(&str, &str, &[&str]); 7] = [
@@ -22,6 +22,20 @@ const CLIENTS: [(&str, &str, &[&str]); 7] = [
 struct Side {
     run: Run,
     records: Vec<Record>,
+    /// The records before the action.
+    earlier: Vec<Record>,
+}
+
+fn name_of(record: &Record) -> &str {
+    match &record.what {
+        RecordKind::Measure { name, .. } => name,
+        RecordKind::Fact(event) => event.name(),
+        _ => "",
+    }
+}
+
+fn is_start(record: &Record) -> bool {
+    ["arrivals", "invoke", "written", "tx-began", "sagas begun"].contains(&name_of(record))
 }
 
 impl Side {
@@ -29,17 +43,18 @@ impl Side {
         let moment = player.moment();
         let document = Rc::new(moment.document.with_settings(&moment.settings).unwrap());
         let (mut run, mut records) = (Run::new(document, moment.seed).unwrap(), Vec::new());
-        let (last, earlier) = moment.acts.split_last().unwrap();
-        for timed in earlier {
-            run.run_until(timed.at, &mut ());
-            run.act(&timed.act, &mut ()).unwrap();
+        let mut earlier = Vec::new();
+        let (last, others) = moment.acts.split_last().unwrap();
+        for timed in others {
+            run.run_until(timed.at, &mut earlier);
+            run.act(&timed.act, &mut earlier).unwrap();
         }
-        run.run_until(last.at, &mut ());
+        run.run_until(last.at, &mut earlier);
         if has_action {
             run.act(&last.act, &mut records).unwrap();
         }
         run.run_until(moment.cursor.at, &mut records);
-        Side { run, records }
+        Side { run, records, earlier }
     }
 
     fn client(&self, record: &Record) -> Option<(&str, &[&str])> {
@@ -62,16 +77,41 @@ impl Side {
         latencies[(quantile * latencies.len() as f64).ceil() as usize - 1] as f64
     }
 
+    fn is_failure(&self, record: &Record) -> bool {
+        self.client(record).is_some_and(|(_, failures)| failures.contains(&name_of(record)))
+    }
+
     fn failures(&self) -> Vec<Time> {
-        let is_failure = |record: &&Record| {
-            let name = match &record.what {
-                RecordKind::Measure { name, .. } => name,
-                RecordKind::Fact(event) => event.name(),
-                _ => return false,
+        self.records.iter().filter(|record| self.is_failure(record)).map(|record| record.at).collect()
+    }
+
+    /// Counts the requests that have been open for at least so many microseconds.
+    fn waiting(&self, patience: f64) -> f64 {
+        let mut open: Vec<(NodeId, Time)> = Vec::new();
+        for record in self.earlier.iter().chain(&self.records) {
+            let Some((success, _)) = self.client(record) else { continue };
+            let started = match record.what {
+                RecordKind::Crashed { .. } => {
+                    open.retain(|(client, _)| *client != record.node);
+                    continue;
+                }
+                _ if is_start(record) => {
+                    open.push((record.node, record.at));
+                    continue;
+                }
+                RecordKind::Measure { name, value } if name == success || self.is_failure(record) => {
+                    Some(Time(record.at.0 - value))
+                }
+                _ if self.is_failure(record) => None,
+                _ => continue,
             };
-            self.client(record).is_some_and(|(_, failures)| failures.contains(&name))
-        };
-        self.records.iter().filter(is_failure).map(|record| record.at).collect()
+            let is_ended =
+                |(client, at): &(NodeId, Time)| *client == record.node && started.is_none_or(|started| started == *at);
+            if let Some(index) = open.iter().position(is_ended) {
+                open.remove(index);
+            }
+        }
+        open.iter().filter(|(_, at)| self.run.world.now().since(*at).0 as f64 >= patience).count() as f64
     }
 
     fn count(&self, is_match: impl Fn(&Record) -> bool) -> f64 {
@@ -120,9 +160,18 @@ pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
     let are_about = |shown: &[f64], exact: [f64; 2]| is_about(shown[0], exact[0]) && is_about(shown[1], exact[1]);
     let failures = both(&|side| side.failures().len() as f64);
     let world = &with.run.world;
-    let target = text.split([' ', '.']).find_map(|word| world.find(word));
-    let served = |is_counted: &dyn Fn(&Record) -> bool| {
-        with.count(|record| matches!(record.what, RecordKind::Served { .. }) && is_counted(record))
+    let target = text
+        .split([' ', '.'])
+        .find_map(|word| (0..world.placed() as u32).map(NodeId).find(|id| world.name(*id) == word));
+    // The messages that the target handled, and those that its whole group did.
+    let handled = |is_kind: fn(&RecordKind) -> bool| {
+        let group = target.map(|target| world.group(target));
+        let own = with.count(|record| is_kind(&record.what) && Some(record.node) == target);
+        [own, with.count(|record| is_kind(&record.what) && Some(world.group(record.node)) == group)]
+    };
+    let [own_work, group_work] = match handled(|kind| matches!(kind, RecordKind::Served { .. })) {
+        [_, 0.0] => handled(|kind| matches!(kind, RecordKind::Arrived { .. })),
+        served => served,
     };
     let lost = with.count(|record| matches!(record.what, RecordKind::Lost { to, .. } if Some(to) == target));
 
@@ -143,6 +192,7 @@ pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
         failures == [shown[0], 0.0] && is_total && since(*with.failures().last().unwrap()) <= shown[2] * 1.05
     });
     expect("# _ failed instead of #", &|shown| shown == failures);
+    expect("# fewer _ failed", &|shown| shown[0] == failures[1] - failures[0]);
     expect("# _ succeeded instead of #", &|shown| shown == both(&|side| side.successes().len() as f64));
     expect("has succeeded for @", &|shown| {
         is_about(shown[0], now.since(with.successes().last().map_or(acted, |(at, _)| *at)).0 as f64)
@@ -151,16 +201,13 @@ pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
     expect("slowest _ took @ instead of @", &|shown| are_about(shown, both(&|side| side.latency(1.0))));
     expect("typical _ took @ instead of @", &|shown| are_about(shown, both(&|side| side.latency(0.5))));
     expect("# _ _ still waiting after @", &|shown| {
-        let starts = ["arrivals", "written", "sagas begun"]
-            .map(|name| with.run.metrics.total(name).map_or(0, |total| total.count));
-        let events = with.count(|record| matches!(&record.what, RecordKind::Fact(_)));
-        shown[0] <= starts.iter().sum::<u64>() as f64 + events + world.placed() as f64
+        shown[0] == with.waiting(shown[1] * 0.97) || shown[0] == with.waiting(shown[1])
     });
     expect("per second averaged # instead of #", &|shown| {
         let is_rate = |count: f64, shown: f64| (count * 1e6 / since(now) - shown).abs() <= 0.051_f64.max(shown * 0.05);
         let mut metrics = with.run.metrics.names().chain(without.run.metrics.names());
         // Failures add up several metrics, and commits are read from the nodes.
-        let is_sum = ["failed calls", "undeliverable", "commits"].iter().any(|title| text.contains(title));
+        let is_sum = ["failed calls", "undeliverable", "decisions", "commits"].iter().any(|title| text.contains(title));
         is_sum || metrics.any(|name| is_rate(with.samples(name), shown[0]) && is_rate(without.samples(name), shown[1]))
     });
     expect("@ later", &|shown| {
@@ -170,10 +217,14 @@ pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
     expect("a property was violated", &|_| with.run.violations().len() > without.run.violations().len());
     expect("# _ to it _ lost", &|shown| shown[0] == lost);
     expect("It caused #", &|shown| shown[0] == with.samples("retries") - without.samples("retries"));
-    expect("No work has reached", &|_| served(&|record| Some(record.node) == target) == 0.0);
-    expect("has done # of its", &|shown| {
-        let group = served(&|record| world.group(record.node) == world.group(target.unwrap()));
-        (100.0 * served(&|record| Some(record.node) == target) / group - shown[0]).abs() <= 1.0
+    expect("No work has reached", &|_| own_work == 0.0);
+    expect("has done # of its", &|shown| (100.0 * own_work / group_work - shown[0]).abs() <= 1.0);
+    expect("has started # _ instead of", &|shown| {
+        shown[0] == with.count(|record| Some(record.node) == target && is_start(record))
+    });
+    expect("idle anyway", &|_| {
+        let is_message = |record: &Record| matches!(record.what, RecordKind::Sent { .. } | RecordKind::Arrived { .. });
+        without.count(|record| Some(record.node) == target && is_message(record)) == 0.0
     });
     checked
 }

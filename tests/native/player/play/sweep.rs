@@ -35,9 +35,7 @@ fn watch(player: &mut Player) {
     {
         player.frame(0.02);
     }
-    if !player.is_following() {
-        println!("      CANNOT FOLLOW");
-    }
+    assert!(player.is_following(), "{}", text(player));
     player.dispatch(Action::Story(faultline::player::StoryAction::StopFollowing));
     player.dispatch(Action::Pause);
     seek(player, now);
@@ -95,11 +93,8 @@ fn a_system_without_nodes_is_never_healthy() {
         }
         let kills = victims.iter().map(|id| SimAction::Kill { node: world.name(*id).to_owned(), disk: false });
         player.dispatch(Action::Acts(kills.collect()));
-        let seconds = 4.0 * player.timeline().document().speed.max(1.0);
-        wait(&mut player, Micros::secs(seconds as u64));
-        if !health(&player).figures.iter().any(|figure| figure.is_bad) {
-            println!("GREEN {name} {:?}", strip(&player));
-        }
+        settle(&mut player);
+        assert!(health(&player).figures.iter().any(|figure| figure.is_bad), "{name}: {:?}", strip(&player));
     }
 }
 
@@ -112,8 +107,6 @@ fn an_undisturbed_system_is_mostly_healthy() {
             wait(&mut player, Micros::secs(1));
             alarms.extend(strip(&player).into_iter().find(|figure| figure.contains('!')));
         }
-        if !alarms.is_empty() {
-            println!("ALARM {name} {} {:?}", alarms.len(), &alarms[..alarms.len().min(3)]);
-        }
+        assert!(alarms.len() <= 2, "{name}: {alarms:?}");
     }
 }
