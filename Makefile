@@ -13,8 +13,8 @@ export PATH := $(shell $(SETUP) where path):$(PATH)
 # Without a terminal, Cargo would print a line per crate.
 export CARGO_TERM_QUIET ?= $(shell [ -t 2 ] && echo false || echo true)
 
-.PHONY: help serve page build release test test-long check check-js check-api accept-api firefox fuzz bench seeks painting comparing analysis coding guided loading embeds \
-	peers validation protocols shot words screens heap bundle clean
+.PHONY: help serve page build release test test-long check check-js check-api accept-api firefox fuzz bench seeks painting comparing analysis playing coding guided loading embeds \
+	peers validation protocols shot animation words screens heap bundle clean
 
 help:
 	@echo 'Build'
@@ -33,10 +33,11 @@ help:
 	@echo '  make fuzz        fuzz links and scenario documents (FUZZ=10000000)'
 	@echo '  make screens     accept the current screenshots; review tests/browser/accepted afterward'
 	@echo "  make shot        take a screenshot (URL='#1.raft' OUT=shot.png W=1280 H=800 THEME=dark DO='await page...')"
+	@echo "  make animation   record the README's animation (needs ImageMagick)"
 	@echo '  make words       list the English strings that have no translation (SPEAK=zh-Hans; ALL=yes lists all)'
 	@echo
 	@echo 'Measure'
-	@echo '  make bench       run the benchmarks (ONLY=outages, seeks, painting, comparing, analysis, coding, guided, loading or embeds'
+	@echo '  make bench       run the benchmarks (ONLY=outages, seeks, painting, comparing, analysis, playing, coding, guided, loading or embeds'
 	@echo '                   runs one; BESIDE=DIR compares seeks and loading with another bundle)'
 	@echo '  make peers       compare the engine with other simulators'
 	@echo '  make heap        measure memory over a long run (HOURS=8 SEEKS=1000)'
@@ -99,7 +100,7 @@ fuzz:
 	cargo test --test native fuzz -- --nocapture
 
 # These have no counterpart in benches/engine.rs.
-BROWSER_ONLY := painting comparing analysis coding guided loading embeds
+BROWSER_ONLY := painting comparing analysis playing coding guided loading embeds
 WASM_BENCH := CARGO_TERM_QUIET=false cargo test --bench engine --target wasm32-unknown-unknown
 bench:
 ifeq ($(filter $(BROWSER_ONLY),$(ONLY)),)
@@ -115,7 +116,7 @@ ifeq ($(filter-out outages,$(ONLY)),)
 endif
 ifeq ($(ONLY),)
 	cargo bench --bench memory
-	@$(MAKE) --no-print-directory -j1 peers seeks painting comparing analysis coding guided loading
+	@$(MAKE) --no-print-directory -j1 peers seeks painting comparing analysis playing coding guided loading
 else ifneq ($(filter seeks $(BROWSER_ONLY),$(ONLY)),)
 	@$(MAKE) --no-print-directory $(ONLY)
 endif
@@ -123,7 +124,7 @@ endif
 seeks loading: bundle
 	@node tools/$@.mjs '$(BUNDLE)' $(BESIDE)
 
-painting comparing analysis coding guided embeds: bundle
+painting comparing analysis playing coding guided embeds: bundle
 	@FAULTLINE_DIST='$(BUNDLE)' node tools/$@.mjs
 
 # A separate package, so that nothing else compiles other simulators. Cargo must run in its folder to read its .cargo/.
@@ -151,6 +152,9 @@ shot: export FAULTLINE_DIST := $(or $(FAULTLINE_DIST),$(CURDIR)/$(PAGE))
 shot:
 	@$(SETUP) browser npm
 	@node tools/shot.mjs
+
+animation: bundle
+	@FAULTLINE_DIST='$(BUNDLE)' node tools/animation.mjs docs/images/play.gif
 
 # These prefer the release bundle and fall back to the development build.
 words screens heap: export FAULTLINE_DIST := $(or $(FAULTLINE_DIST),$(firstword $(wildcard $(CURDIR)/dist $(CURDIR)/$(PAGE))))

@@ -63,7 +63,7 @@ schema! {
 }
 
 schema! {
-    /// What a step shows. Everything else is under "All controls".
+    /// What a step shows. Everything else is under Tools in Play.
     #[derive(Clone, Debug, Default, PartialEq)]
     pub struct Screen {
         /// The groups that are not drawn.

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openTools } from "./gestures.mjs";
 import { setUp, started } from "./harness.mjs";
 import { download, share } from "./sharing.mjs";
 import { sampled } from "./sample.mjs";
@@ -59,7 +60,7 @@ test("a press on the step's button before the engine arrives takes effect", asyn
   await page.locator(".answer.right").waitFor();
 });
 
-test("the gallery continues after the furthest step, in Guided mode even after All controls", async (t) => {
+test("the gallery continues after the furthest step, as a lesson even if the tools were open", async (t) => {
   const page = await stage.goto(t, `${stage.host.url}/gallery.html`, { firstVisit: true });
   await page.getByRole("link", { name: "Start the course" }).click();
   await started(page);
@@ -67,12 +68,12 @@ test("the gallery continues after the furthest step, in Guided mode even after A
   await button(page, "Skip to the result").click();
   await page.locator(".answer.right").waitFor();
   await page.locator(".setup").waitFor();
-  await button(page, "All controls").click();
+  await openTools(page);
   await page.goto(`${stage.host.url}/gallery.html`);
   await page.getByRole("link", { name: "Continue: Chat service" }).click();
   await started(page);
   await heading(page, "Add a server");
-  await button(page, "All controls").waitFor();
+  await button(page, "Play mode").waitFor();
 });
 
 test("Next moves the focus to the new step, and from the last one to the next lesson", async (t) => {

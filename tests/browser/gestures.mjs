@@ -86,6 +86,13 @@ export async function choose(page, name, entry) {
   await page.getByRole("menuitem", { name: entry }).click();
 }
 
+/** Leaves a lesson for Play if one is open, and opens the tools. */
+export async function openTools(page) {
+  await page.locator("#mode, #tools").first().waitFor();
+  if (!(await page.locator("#tools").count())) await page.locator("#mode").click();
+  await page.locator("#tools[aria-pressed=false]").click();
+}
+
 /** What one seldom needs of the page stands in a menu: #theme, #language, #hunt, #reseed, #keys. */
 export async function seldom(page, entry) {
   await page.locator("#more").click();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setUp, wrong } from "./harness.mjs";
-import { click, clock, component, componentIs, place, settled, sticksOut } from "./gestures.mjs";
+import { click, clock, component, componentIs, openTools, place, settled, sticksOut } from "./gestures.mjs";
 import { hurried, playUntil } from "./playback.mjs";
 import { sampled } from "./sample.mjs";
 
@@ -38,7 +38,7 @@ for (const [device, options] of Object.entries({ projector: PROJECTOR, phone: PH
     await page.getByText("See how distributed systems work").waitFor();
     const shown = await controls(page);
     assert(shown.length <= 15, shown.join(", "));
-    for (const way of ["All scenarios", "Build your own", "All controls"]) assert(shown.includes(way), way);
+    for (const way of ["All scenarios", "Build your own", "Play"]) assert(shown.includes(way), way);
     assert.deepEqual([...(await sticksOut(page)), ...(await wrong(page))], []);
 
     await button(page, "Some are lost").click();
@@ -106,7 +106,7 @@ test("a link's tools are below it, clear of its tooltip", async (t) => {
 test("a notice stays in place until it has faded, and then takes no room", async (t) => {
   const page = await open(t, "");
   await killAndSkip(page);
-  await button(page, "All controls").click();
+  await openTools(page);
   await button(page, "Share").click();
   const reader = await open(t, new URL(await page.locator("#link-moment").inputValue()).hash);
   const [start, fading, end] = await reader.locator(".notices .message.good").evaluate((notice) =>
@@ -120,26 +120,26 @@ test("a notice stays in place until it has faded, and then takes no room", async
   assert.equal(end.height, 0);
 });
 
-test("All controls keeps the run, ends the step and is remembered", async (t) => {
+test("Play keeps the run and ends the step, and open tools are remembered", async (t) => {
   const page = await open(t, "");
   await killAndSkip(page);
   // The result's picture is held at an earlier moment, but the address names the end of the run.
   await page.waitForURL(/kill~sender-1(?!.*\.play)/);
   const [, amount, unit] = page.url().match(/\.at~(\d+)(us|ms|s)\b/);
   const time = amount / { us: 1e6, ms: 1e3, s: 1 }[unit];
-  await button(page, "All controls").click();
+  await openTools(page);
   await component(page, "supervisor-1").waitFor({ state: "attached" });
-  assert(Math.abs((await clock(page)) - time) < 0.001);
+  assert((await clock(page)) >= time);
   await page.locator("#start-lesson").waitFor();
   await page.goto("about:blank");
   await page.goto(`${stage.host.url}/#1.raft`);
-  await button(page, "Guided").click();
+  await button(page, "Lesson only").click();
   await title(page, "The leader crashes");
 });
 
 test("folding the lesson ends its step", async (t) => {
   const page = await open(t, "#1.balancing");
-  await button(page, "All controls").click();
+  await openTools(page);
   await page.locator("#start-lesson").click();
   await page.locator(".answer").first().waitFor();
   await page.locator(".fold", { hasText: "Lesson" }).click();

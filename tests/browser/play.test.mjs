@@ -1,266 +1,169 @@
-// What a person sees and does on the page: it runs, things break and recover, time turns back.
+// Play: direct actions, health and answers, in the app and in an embed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { screenshot, setUp } from "./harness.mjs";
-import {
-  choose, click, clock, clockPasses, component, componentIs, countFrames, framesAskedDuring, later, log, logged, notice,
-  picture, place, play, press, settled, spot, standAt, verdict,
-} from "./gestures.mjs";
-import { openWithTasks } from "./task-lesson.mjs";
-import { hurried } from "./playback.mjs";
+import { click, component, componentIs, later, pause, place, press, sticksOut } from "./gestures.mjs";
+import { serve, setUp, started, wrong } from "./harness.mjs";
 
 const stage = await setUp();
+const DESKTOP = { width: 1280, height: 720, firstVisit: true, noPoster: true };
+const PHONE = { ...DESKTOP, width: 390, height: 844, hasTouch: true, isMobile: true };
+const MAX_CONTROLS = 15;
 
-/** The instant that the time bar says, once it is drawn. */
-async function exact(page) {
-  await settled(page);
-  return Number(await page.getByRole("slider", { name: "Time", exact: true }).getAttribute("aria-valuenow"));
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const answer = (page, text) => page.locator("#effect").getByText(text).waitFor();
+const unhealthy = (page) => page.locator(".health div.bad");
+const countControls = (page) =>
+  page.evaluate(() => [...document.querySelectorAll("#app :is(a, button, select, input, [role=slider])")].filter((each) => !each.closest(".unseen") && each.checkVisibility()).length);
+
+/** Opens Play, paused at 8 s, where one arrow key skips 1 s. */
+async function open(t, name, options = DESKTOP, query = "") {
+  const page = await stage.open(t, `${query}#1~${name}.with~events~false.at~8s.speed~1.view~play.end`, options);
+  await page.locator(".health b").first().waitFor();
+  return page;
 }
 
-test("the page opens on the running chat, and stands still when told to", async (t) => {
-  const page = await stage.open(t);
-  await page.addInitScript(countFrames);
-  await page.reload();
-  await page.locator("#clock").waitFor();
-  await page.getByText(/Choose Kill, then click sender-1/).waitFor();
-  assert.equal(await page.locator("#scenario").inputValue(), "chat");
-  const first = await picture(page);
-  await clockPasses(page, 0.3);
-  assert.notEqual(await picture(page), first, "the picture moves");
+for (const [device, options] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {
+  test(`a visitor breaks a system, reads what that did, and repairs it: ${device}`, async (t) => {
+    const page = await open(t, "balancing", options);
+    const choose = async (name, action) => {
+      const { x, y } = await place(page, name);
+      await (options.hasTouch ? page.touchscreen.tap(x, y) : page.mouse.click(x, y));
+      await button(page, action).click();
+    };
+    assert.equal(await unhealthy(page).count(), 0);
+    await choose("balancer", "Kill");
+    await answer(page, "You killed balancer. Press ▶");
+    await later(page, 6);
+    await answer(page, /no request has succeeded for \d/);
+    await unhealthy(page).filter({ hasText: "0%" }).waitFor();
+    assert((await countControls(page)) <= MAX_CONTROLS);
+    assert.deepEqual([...(await sticksOut(page)), ...(await wrong(page))], []);
 
-  await page.locator(".stage canvas").focus();
-  await page.keyboard.press("Space");
-  await page.locator("#play[aria-label=Play]").waitFor();
-  const still = await clock(page);
-  await framesAskedDuring(page, page, 5);
-  const stood = await picture(page);
-  assert.equal(await framesAskedDuring(page, page), 0, "a page that stands still asks for no frames");
-  assert.equal(await clock(page), still);
-  assert.equal(await picture(page), stood);
+    await choose("balancer", "Restart");
+    await later(page, 10);
+    await answer(page, /You restarted balancer.*requests succeed again/);
+    await unhealthy(page).first().waitFor({ state: "detached" });
+    await button(page, "Add server").click();
+    await later(page, 10);
+    await answer(page, /server-6 has done \d+% of its group/);
+    await page.locator("#undo").click();
+    await component(page, "server-6").waitFor({ state: "detached" });
+    await answer(page, "You restarted balancer.");
+  });
+}
 
-  await page.keyboard.press("Space");
-  await clockPasses(page, still);
+test("the keyboard kills, restarts and adds", async (t) => {
+  const page = await open(t, "raft");
+  await press(page, "server-1", "k");
+  await answer(page, "You killed server-1.");
+  await button(page, "Restart").waitFor();
+  await page.keyboard.press("r");
+  await answer(page, "You restarted server-1.");
+  await page.keyboard.press("n");
+  await answer(page, "You added server-6.");
 });
 
-test("a gateway dies by pointer and menu, traffic goes on, and it comes back", async (t) => {
-  const page = await stage.open(t);
-  await standAt(page, 2);
-  await choose(page, "gateway-1", "Kill k");
-  const inspector = page.locator("#inspector");
-  await inspector.getByRole("heading", { name: /gateway-1\s*crashed 0\.0 s ago/ }).waitFor();
-  await componentIs(page, "gateway-1", "crashed");
-  assert.equal(await page.getByText(/Choose Kill, then click sender-1/).count(), 0, "who has acted needs no hint");
-
-  await play(page);
-  await hurried(page, () => logged(page, /is not responding|failed its health checks|is down/));
-  // A fixed time, because the last 60 lines do not always include an accepted message.
-  await standAt(page, 9);
-  await page.locator(".stage canvas").press("Escape");
-  await page.getByLabel("all messages").check();
-  await logged(page, /received an acknowledgment for “.+”/);
-  const [at] = (await log(page).locator("li").filter({ hasText: /received an acknowledgment/ }).first().innerText()).split(" ");
-  assert(Number(at) > 5, `the last message that was accepted, at ${at} s, is one after the fall`);
-  await page.locator(".chart").filter({ hasText: "accepted" }).waitFor();
-
-  await choose(page, "gateway-1", "Restart");
-  await later(page, 3);
-  await componentIs(page, "gateway-1", "up");
-  await page.locator("#verdict.well").waitFor();
+test("a group that cannot grow has no button, and its nodes say why", async (t) => {
+  const page = await open(t, "pbft");
+  assert.equal(await page.locator(".opening").count(), 0);
+  await click(page, "replica-2");
+  await button(page, "Add replica").click({ force: true });
+  await page.locator(".notices").getByText("The replicas of PBFT are fixed").waitFor();
 });
 
-test("a gateway dies by keyboard alone", async (t) => {
-  const page = await stage.open(t);
-  await standAt(page, 2);
-  await page.locator(".stage canvas").focus();
-  // The components come right after the canvas.
-  for (let tabs = 0; tabs < 30; tabs++) {
-    await page.keyboard.press("Tab");
-    if ((await page.evaluate(() => document.activeElement.textContent)).startsWith("gateway-1,")) break;
-  }
-  await page.keyboard.press("k");
-  await componentIs(page, "gateway-1", "crashed");
-  await page.locator("#inspector").getByText(/crashed 0\.0 s ago/).waitFor();
-  await page.getByRole("log", { name: "Events", exact: true }).getByText(/gateway-1.*crashed/).waitFor();
-  await page.keyboard.press("m");
-  await page.getByRole("menuitem", { name: "Restart" }).press("Enter");
-  await later(page, 2);
-  await componentIs(page, "gateway-1", "up");
-});
-
-test("a sender dies: it is suspected, replaced, and the lesson saw it", async (t) => {
-  const page = await openWithTasks(stage, t);
-  await standAt(page, 2);
-  await page.getByRole("button", { name: "Next →" }).click();
-  const lesson = page.getByRole("complementary", { name: "Lesson" });
-  await lesson.getByRole("heading", { name: /Failure detection/ }).waitFor();
-  assert.equal(await lesson.locator("li.done").count(), 0);
-
-  await press(page, "sender-1", "k");
-  await lesson.locator("li.done").filter({ hasText: "Kill a sender" }).waitFor();
-  assert.equal(await component(page, "sender-3").count(), 0, "nobody can have noticed yet");
-  await later(page, 3);
-  await componentIs(page, "sender-3", "up");
-  await component(page, "sender-1").waitFor({ state: "detached" });
-  await logged(page, "supervisor-1 suspects that sender-1 has failed");
-  await logged(page, "sender-3 is up");
-  await logged(page, "sender-1 was removed");
-  assert.equal(await lesson.locator("li.done").count(), 3);
-  await page.locator("#verdict.well").waitFor();
-  await screenshot(page, "sender-replaced");
-});
-
-test("senders that say “safe” too early lose a message, and the page says which", async (t) => {
-  const page = await stage.open(t);
-  await standAt(page, 1);
-  await page.getByLabel("Sender acknowledgment").selectOption("before-store");
-  await later(page, 1);
-  let broke = false;
-  for (const name of ["sender-1", "sender-2", "sender-3", "sender-4", "sender-5", "sender-6"]) {
-    await press(page, name, "k");
-    await later(page, 4);
-    broke = await page.locator("#verdict.broken").count();
-    if (broke) break;
-  }
-  assert(broke, "no kill lost a message that was accepted");
-  const told = await verdict(page).getAttribute("title");
-  assert.match(told, /“.+”/, "it names the message");
-  assert.match(await verdict(page).innerText(), /propert(y|ies) violated/);
-  const now = await clock(page);
-  await verdict(page).click();
-  await page.waitForFunction((now) => parseFloat(document.querySelector("#clock").textContent) < now, now);
-  const mark = page.locator(".mark.violation").first();
-  assert.equal(parseFloat(await mark.getAttribute("title")), await clock(page), "a click goes to where it broke");
-  await screenshot(page, "promise-broken");
-});
-
-test("a component from the palette is wired by clicking another", async (t) => {
-  const page = await stage.open(t);
-  await standAt(page, 1);
-  await page.getByRole("button", { name: "Add", exact: true }).click();
-  const alone = page.getByRole("menu").getByRole("group").filter({ hasText: "Unconnected node" });
-  await alone.locator(".submenu").click();
-  await alone.getByRole("menuitem", { name: "Gateway", exact: true }).click();
-  await notice(page, /Click a node to connect gateway-3 to it/);
-  const cut = page.locator("#inspector").getByRole("button", { name: /Cut all links/, includeHidden: true });
-  await page.locator("#inspector").getByRole("heading", { name: /gateway-3/ }).waitFor();
-  assert.equal(await cut.getAttribute("aria-disabled"), "true", "it stands alone");
-
-  await click(page, "sender-1");
-  await page.locator(".stage canvas").press("Escape"); // the tool stays in the hand until then
-  await page.locator(".stage:not(.wiring)").waitFor();
-  await page.locator("#inspector").getByRole("heading", { name: /gateway-3/ }).waitFor();
-  await page.locator('#inspector button[aria-disabled=false]', { hasText: "Cut all links" }).waitFor();
-
-  await screenshot(page, "wired");
-  await press(page, "gateway-3", "c");
-  await logged(page, "the link gateway-3 → sender-1 is cut");
-});
-
-test("two components are wired by keyboard", async (t) => {
-  const page = await stage.open(t);
-  await standAt(page, 1);
-  await press(page, "gateway-1", "w");
-  await page.locator(".stage.wiring").waitFor();
-  await press(page, "history-1", "Enter");
-  await press(page, "history-1", "Enter");
-  await notice(page, /Gateway-1 and history-1 are already connected/);
-  assert.equal(await page.getByRole("menu").count(), 0);
-  await page.keyboard.press("Escape");
-  await page.locator(".stage:not(.wiring)").waitFor();
-});
-
-test("time goes step by step, to where one points, and back; acting in the past leaves a branch", async (t) => {
-  const page = await stage.open(t);
-  await standAt(page, 8);
-  const bar = page.getByRole("slider", { name: "Time" });
-  /** Waits until the bar says an instant between these, and has been drawn: which. On a busy machine keys are ahead of it. */
-  const comesTo = async (from, to) => {
-    const within = ([bar, from, to]) => Number(bar.getAttribute("aria-valuenow")) >= from && Number(bar.getAttribute("aria-valuenow")) <= to;
-    await page.waitForFunction(within, [await bar.elementHandle(), from, to]);
-    return exact(page);
-  };
-  const LEAST = 1e-6;
-
-  await page.locator(".stage canvas").focus();
-  for (let step = 0; step < 3; step++) await page.keyboard.press(".");
-  const stepped = await comesTo(8 + LEAST, 9);
-  await page.keyboard.press(",");
-  await comesTo(7.9, stepped - LEAST);
-  await page.keyboard.press("ArrowLeft");
-  await comesTo(LEAST, 7.9);
-  await page.keyboard.press("0");
-  await comesTo(0, 0);
-
-  const { x, y, width, height } = await bar.boundingBox();
-  await page.mouse.click(x + width / 30, y + height / 2);
-  await comesTo(3.7, 4.3); // a thirtieth of two minutes
-  await page.mouse.move(x + width / 30, y + height / 2);
+test("the slider acts while it is dragged, and Undo takes back the whole drag", async (t) => {
+  const page = await open(t, "balancing");
+  const slider = page.getByRole("slider", { name: "Request rate" });
+  const { x, y, width, height } = await slider.boundingBox();
+  await page.mouse.move(x + width * 0.75, y + height / 2);
   await page.mouse.down();
-  await page.mouse.move(x + width / 20, y + height / 2, { steps: 3 });
+  await page.mouse.move(x + width, y + height / 2, { steps: 6 });
+  await answer(page, "You set “Request rate” to 20.");
   await page.mouse.up();
-  await comesTo(5.7, 6.3);
+  await page.locator("#undo").click();
+  await page.locator(".main-slider").getByText("12/s").waitFor();
+});
 
-  await press(page, "gateway-2", "k");
-  await later(page, 2);
-  await page.locator(".stage canvas").focus();
-  await page.keyboard.press("0");
-  await later(page, 2);
-  await componentIs(page, "gateway-2", "up");
-  const courses = page.getByRole("list", { name: "Branches" }).getByRole("button");
-  assert.equal(await courses.count(), 2, "to look back leaves nothing behind");
-  await press(page, "gateway-1", "k");
-  await courses.nth(2).waitFor();
+test("the address of Play gives another visitor the same answer", async (t) => {
+  const page = await open(t, "chat");
+  await press(page, "sender-1", "k");
   await later(page, 5);
-  await componentIs(page, "gateway-2", "up");
-  await componentIs(page, "gateway-1", "crashed");
-  await screenshot(page, "courses");
-
-  assert.equal(await courses.filter({ hasText: "kill gateway-1" }).getAttribute("aria-current"), "true");
-  const left = courses.filter({ hasText: "kill gateway-2" });
-  const at = await exact(page);
-  await left.click();
-  await componentIs(page, "gateway-1", "up");
-  assert.equal(await left.getAttribute("aria-current"), "true");
-  assert(Math.abs((await exact(page)) - at) < 0.001, "the same instant of another course");
+  await answer(page, "starts a replacement for sender-1");
+  await page.waitForURL(/kill~sender-1.*at~13s.*view~play/);
+  const other = await stage.open(t, new URL(page.url()).hash, DESKTOP);
+  await answer(other, await page.locator("#effect b").innerText());
 });
 
-test("what was done is taken back and done again; time goes by what happened, and backwards", async (t) => {
-  const page = await stage.open(t);
-  await standAt(page, 3);
-  await press(page, "sender-1", "k");
-  await componentIs(page, "sender-1", "crashed");
-  await page.keyboard.press("Control+z");
-  await componentIs(page, "sender-1", "up");
-  await page.getByRole("button", { name: "Redo" }).click();
-  await componentIs(page, "sender-1", "crashed");
-
-  await page.getByLabel("Marker type").selectOption("suspicion");
-  await page.getByRole("button", { name: "Next marker" }).click();
-  await page.waitForFunction(() => Number(document.querySelector(".bar").getAttribute("aria-valuenow")) > 3.1);
-  const noticed = await exact(page);
-  assert(noticed > 3.3 && noticed < 5, `suspected at ${noticed}`);
-  await page.getByLabel("Marker type").selectOption("fault");
-  await page.getByRole("button", { name: "Previous marker" }).click();
-  await page.waitForFunction(() => document.querySelector(".bar").getAttribute("aria-valuenow") === "3.000");
-  await page.getByRole("button", { name: "Play backward" }).click();
-  await page.waitForFunction(() => Number(document.querySelector(".bar").getAttribute("aria-valuenow")) < 2.8);
-  await componentIs(page, "sender-1", "up");
+test("Play is one click from the gallery and from a lesson, and Tools keeps its run", async (t) => {
+  const page = await stage.goto(t, `${stage.host.url}/gallery.html`, DESKTOP);
+  await page.locator("[data-name=balancing]").getByRole("link", { name: "Play with it" }).click();
+  await started(page);
+  await button(page, "Lesson").click();
+  await page.locator(".answer").first().waitFor();
+  await button(page, "Play mode").click();
+  await pause(page);
+  await press(page, "balancer", "k");
+  await button(page, "Tools").click();
+  await page.locator("#compare").waitFor();
+  await page.locator("#speed").selectOption("1×");
+  await later(page, 15);
+  await page.locator(".alarm").getByText("requests that succeed: 0%").waitFor();
+  await button(page, "Tools").click();
+  await answer(page, "You killed balancer.");
 });
 
-test("a component goes where it is dragged, stays there, and the link says so", async (t) => {
-  const page = await stage.open(t);
-  await standAt(page, 2);
-  const [from, stays] = [await place(page, "gateway-1"), await spot(page, "sender-1")];
-  await page.mouse.move(from.x, from.y);
-  await page.mouse.down();
-  for (const step of [1, 2, 3, 4]) await page.mouse.move(from.x + 20 * step, from.y - 10 * step);
-  await page.mouse.up();
-  await later(page, 1);
-  const to = await place(page, "gateway-1");
-  assert(Math.hypot(to.x - from.x - 80, to.y - from.y + 40) < 3, `from ${from.x}, ${from.y} to ${to.x}, ${to.y}`);
-  assert.deepEqual(await spot(page, "sender-1"), stays, "nobody else moves");
+test("Build your own opens in the frame of Play, and a drawn architecture can be played with", async (t) => {
+  const page = await stage.open(t, "", DESKTOP);
+  await button(page, "Build your own").click();
+  await page.getByRole("button", { name: "Servers behind a load balancer" }).click();
+  await page.locator(".health").getByText("requests that succeed").waitFor();
+  assert.equal(await page.locator(".toolbar, .state-view, .side").count(), 0);
+  await button(page, "Play mode").click();
+  await button(page, "Add server").click();
+  await answer(page, "You added server-5.");
+  await button(page, "Edit").click();
+  await page.locator("#editor").waitFor();
+});
 
-  await page.locator("#share").click();
-  assert.match(await page.locator("#link-moment").inputValue(), /\.move~gateway-1~/);
+test("the answer is in the reader's language", async (t) => {
+  const page = await open(t, "raft", DESKTOP, "?lang=zh-Hans");
+  const leader = await page.locator(".health b").first().innerText();
+  await page.locator(".stage .unseen button", { hasText: leader }).first().focus();
+  await page.keyboard.press("k");
+  await page.locator(".bar").press("Shift+ArrowRight");
+  await answer(page, "系统已经恢复");
+  const text = await page.locator(".health, #effect, .modes").allInnerTexts();
+  assert.doesNotMatch(text.join(" ").replaceAll(/server-\d|p99|\bm?s\b/g, ""), /[a-z]/i);
+});
+
+for (const [width, height] of [[360, 620], [680, 480]]) {
+  test(`an article's reader kills a node and adds one at ${width} px`, async (t) => {
+    const figure = `<faultline-figure src="${stage.host.url}/#1.balancing" mode="play" style="height:${height}px"></faultline-figure>`;
+    const html = `<!doctype html><title>Blog</title><body style="margin:0"><script src="${stage.host.url}/embed.js"></script>${figure}`;
+    const blog = await serve({ pages: { "/": html } });
+    t.after(() => blog.close());
+    const page = await stage.goto(t, `${blog.url}/`, { width, height: 700 });
+    await page.locator("faultline-figure").evaluate((element) => element.ready.then(() => {}));
+    const frame = await (await page.locator("faultline-figure iframe").elementHandle()).contentFrame();
+    await frame.locator(".opening").waitFor();
+    const { x, y } = await place(frame, "server-2");
+    await page.mouse.click(x, y);
+    await button(frame, "Kill").click();
+    await componentIs(frame, "server-2", "crashed");
+    await answer(frame, /to it (was|were) lost/);
+    await button(frame, "Add server").click();
+    await answer(frame, "You added server-6.");
+    assert.deepEqual(await sticksOut(frame), []);
+  });
+}
+
+test("Share offers an embed of Play, and a link from Play stays a plain embed without that option", async (t) => {
+  const page = await open(t, "raft");
+  await button(page, "Share").click();
+  await page.getByText("Your own site").click();
+  assert.match(await page.locator("#embedding").inputValue(), / mode="play"/);
+  const plain = await stage.open(t, `?embed=1${new URL(page.url()).hash}`, DESKTOP);
+  await plain.locator(".embed-figure").waitFor();
+  assert.equal(await plain.locator(".health").count(), 0);
 });

@@ -1,7 +1,7 @@
 // The states that the page can be in: what every state must hold (axe.test.mjs, language.test.mjs) and what `make words` looks
 // through. A state is a name, a link and what leads to it; by nothing that depends on the language.
 
-import { standAt } from "./gestures.mjs";
+import { openTools, standAt } from "./gestures.mjs";
 
 const dialog = async (page, opens) => {
   await opens(page);
@@ -61,7 +61,7 @@ export const STATES = [
     await page.locator(".troubles").waitFor();
   }],
   ["a lecture", "#1~chat.step~2.end", async (page) => {
-    await page.locator("#mode").click();
+    await openTools(page);
     await page.locator("#start-lesson").click();
     await page.locator("#lecture").click();
     await page.locator(".page.lecture").waitFor();

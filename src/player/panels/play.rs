@@ -161,19 +161,27 @@ impl SliderModel {
     }
 }
 
-/// Returns the scenario's first rate, or else the traffic of its first clients, or else its first number.
+/// Returns the traffic of the first clients, or else the scenario's first rate, or else its first number.
 pub fn main_slider(player: &Player) -> Option<SliderModel> {
+    let document = player.timeline().document();
     let mut numbers = Vec::new();
     for parameter in parameters(player) {
         let Some(slider) = Slider::of(parameter.field.kind, parameter.range) else { continue };
         let target = SliderTarget::Parameter(parameter.place);
-        let model = SliderModel { title: parameter.title, field: parameter.field, slider, target };
-        if model.field.unit == RATE_UNIT {
-            return Some(model);
-        }
-        numbers.push(model);
+        numbers.push(SliderModel { title: parameter.title, field: parameter.field, slider, target });
     }
-    traffic_slider(player).or(numbers.into_iter().next())
+    let Some(traffic) = traffic_slider(player) else {
+        let rate = numbers.iter().position(|number| number.field.unit == RATE_UNIT);
+        return numbers.into_iter().nth(rate.unwrap_or(0));
+    };
+    // The scenario's own parameter has a better title and range.
+    let is_traffic = |number: &SliderModel| match (&number.target, &traffic.target) {
+        (SliderTarget::Parameter(index), SliderTarget::Group(group)) => {
+            document.dials[*index].group == *group && number.field.name == traffic.field.name
+        }
+        _ => false,
+    };
+    Some(numbers.into_iter().find(is_traffic).unwrap_or(traffic))
 }
 
 fn traffic_slider(player: &Player) -> Option<SliderModel> {
@@ -186,6 +194,12 @@ fn traffic_slider(player: &Player) -> Option<SliderModel> {
         return None;
     };
     let field = field_model(field, node.get(field.name)?);
+    // Users of a closed loop have no rate.
+    let change =
+        SimAction::Set { node: group.name.clone(), field: field.name.to_owned(), value: Value::Number(2.0 * designed) };
+    if change.why_ineffective(run.document(), &run.world).is_some() {
+        return None;
+    }
     let slider = Slider::of(field.kind, Some((0.0, field.kind.range()?.1.min(MAX_TRAFFIC_FACTOR * designed))))?;
     Some(SliderModel { title: "Traffic".to_owned(), field, slider, target: SliderTarget::Group(group.name.clone()) })
 }

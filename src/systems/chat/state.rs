@@ -17,8 +17,8 @@ use super::sender::Sender;
 pub(super) const VIEW: StateView = StateView {
     panels,
     badge,
-    subjects: &[super::subject::PHONES],
-    default_subject: Some("phones"),
+    subjects: super::subject::SUBJECTS,
+    default_subject: Some("all-phones"),
     health: &super::health::HEALTH,
     ..StateView::NONE
 };
@@ -46,6 +46,15 @@ pub(super) fn phones(scope: &Scope, lost: &[ItemId]) -> Vec<Phone> {
     let second = clients.iter().find(|other| other.id != first.id && conversation(other) == conversation(first));
     let partner = second.map(|second| screen(scope, second, Some(first), lost));
     [screen(scope, first, second, lost)].into_iter().chain(partner).collect()
+}
+
+/// Returns the screen of every client.
+pub(super) fn all_phones(scope: &Scope, lost: &[ItemId]) -> Vec<Phone> {
+    let clients = scope.all::<Client>();
+    let partner = |own: &Instance<Client>| {
+        clients.iter().find(|other| other.id != own.id && conversation(other) == conversation(own))
+    };
+    clients.iter().map(|client| screen(scope, client, partner(client), lost)).collect()
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {

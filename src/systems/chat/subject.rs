@@ -1,4 +1,4 @@
-//! The chat as its users see it: two phones, and the text of each message on its way.
+//! The chat as its users see it: their phones, and the text of each message on its way.
 
 use crate::common::post::author;
 use crate::model::state::{Bubble, Card, CardLine, Chip, Hue, Scope, Subject};
@@ -6,11 +6,14 @@ use crate::model::{Event, Message};
 use crate::sim::{ItemId, NodeId};
 
 use super::protocol::Message as Chat;
-use super::state::{Phone, lost_messages, phones};
+use super::state::{Phone, all_phones, lost_messages, phones};
 
-pub(super) const PHONES: Subject = Subject { id: "phones", cards, message, event };
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "phones", cards: |scope| cards(scope, phones(scope, &lost_messages(scope))), message, event },
+    Subject { id: "all-phones", cards: |scope| cards(scope, all_phones(scope, &lost_messages(scope))), message, event },
+];
 
-fn cards(scope: &Scope) -> Vec<Card> {
+fn cards(scope: &Scope, phones: Vec<Phone>) -> Vec<Card> {
     let card = |(screen, items): Phone| {
         let card = Card::of_row(&screen.label, Vec::new())?;
         let (earlier_items, earlier): (Vec<_>, Vec<_>) = scrolled_away(scope, card.node, &items).unzip();
@@ -19,7 +22,7 @@ fn cards(scope: &Scope) -> Vec<Card> {
         // Being online is not worth a line.
         Some(if card.hue == Hue::Good { card.note("", Hue::Plain) } else { card })
     };
-    phones(scope, &lost_messages(scope)).into_iter().filter_map(card).collect()
+    phones.into_iter().filter_map(card).collect()
 }
 
 /// Returns the recent messages that a client no longer keeps on its screen. A card shows the one that is followed.

@@ -13,7 +13,7 @@ pub(super) const VIEW: StateView = StateView {
     panels,
     badge,
     subjects: super::subject::SUBJECTS,
-    default_subject: Some("silence"),
+    default_subject: Some("beliefs"),
     health: &super::health::HEALTH,
     ..StateView::NONE
 };

@@ -5,9 +5,16 @@ use crate::model::{Event, Message};
 use crate::sim::{NodeId, Status, fixed};
 
 use super::member::{Member, RunningDetector};
+use super::state::belief;
 use super::swim::{Incarnation, MemberStatus, MemberUpdate, Message as SwimMessage};
 
 pub(super) const SUBJECTS: &[Subject] = &[
+    Subject {
+        id: "beliefs",
+        cards: belief_cards,
+        message: |scope, ends, message| swim_message(scope, ends, message, false),
+        event: swim_event,
+    },
     Subject { id: "silence", cards: silence_cards, event: silence_event, ..Subject::NONE },
     Subject {
         id: "swim-news",
@@ -25,6 +32,28 @@ pub(super) const SUBJECTS: &[Subject] = &[
 
 /// The position of the timeout on a gauge of silence.
 const TIMEOUT_POSITION: f32 = 0.8;
+
+/// Shows the peers that each member has declared failed, or else those that it suspects.
+fn belief_cards(scope: &Scope) -> Vec<Card> {
+    let members = scope.all::<Member>();
+    let mut cards = Vec::new();
+    for member in &members {
+        let named = |status| {
+            let peers =
+                members.iter().filter(move |peer| peer.id != member.id && belief(member, peer.id) == Some(status));
+            peers.map(|peer| scope.name(peer.id)).collect::<Vec<_>>()
+        };
+        let (names, note, hue) = match (named(MemberStatus::Faulty), named(MemberStatus::Suspect)) {
+            (failed, _) if !failed.is_empty() => (failed, tr!("declared failed"), Hue::Bad),
+            (_, suspects) if !suspects.is_empty() => (suspects, tr!("suspected"), Hue::Caution),
+            _ => (Vec::new(), tr!("all alive"), Hue::Good),
+        };
+        let chips = names.into_iter().map(|name| Chip::light(name, hue)).collect();
+        let card = Card::new(member.id).line(CardLine::Chips(String::new(), chips));
+        cards.push(if member.state.is_some() { card.note(note, hue) } else { card });
+    }
+    cards
+}
 
 fn silence_cards(scope: &Scope) -> Vec<Card> {
     let card = |member: &Instance<Member>| {

@@ -1,0 +1,42 @@
+// Measures how soon an action of Play is painted, and the frame rate while its answer is computed.
+//
+//   make bench ONLY=playing
+
+import { click, clockPasses } from "../tests/browser/gestures.mjs";
+import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";
+import { frameIntervals } from "./frames.mjs";
+import { serve } from "./server.mjs";
+
+/** Each scenario with the node that is killed. */
+const CASES = [["balancing", "server-2"], ["chat", "sender-1"], ["raft", "server-5"], ["consistent-hashing", "cache-1"], ["outage-facebook", "cache-1"]];
+const FRAMES = 300;
+
+/**
+ * Runs in the page. Resolves to the milliseconds from a click to the end of the next frame, which paints its effect.
+ * @param {HTMLElement} button
+ * @returns {Promise<number>}
+ */
+function timeClick(button) {
+  const start = performance.now();
+  button.click();
+  return new Promise((resolve) => requestAnimationFrame(() => setTimeout(() => resolve(performance.now() - start))));
+}
+
+const [host, browser] = [await serve({ root: DIST }), await launch()];
+console.log("| Scenario | Action painted, ms | Frames per second | Longest frame, ms |\n|---|---:|---:|---:|");
+for (const [name, node] of CASES) {
+  const { page } = await visit(browser, `${host.url}/#1~${name}.view~play.end`, { width: 1440, height: 900 });
+  await started(page);
+  await page.locator(".health b").first().waitFor();
+  await clockPasses(page, 4);
+  await click(page, node);
+  /** @type {number} */
+  const delay = await page.getByRole("button", { name: "Kill", exact: true }).evaluate(timeClick);
+  /** @type {number[]} */
+  const intervals = await page.evaluate(frameIntervals, FRAMES);
+  const rate = (1000 * FRAMES) / intervals.reduce((sum, interval) => sum + interval);
+  console.log(`| ${name} | ${delay.toFixed(0)} | ${rate.toFixed(0)} | ${Math.max(...intervals).toFixed(0)} |`);
+  await page.context().close();
+}
+await browser.close();
+await host.close();
