@@ -60,14 +60,18 @@ fn configure() {
     }
 }
 
+/// Returns whether this is the wasm of the site, whose page downloads what it does not need to start.
+fn is_site() -> bool {
+    env::var_os("CARGO_FEATURE_SITE").is_some()
+        && env::var_os("CARGO_CFG_TARGET_ARCH").is_some_and(|architecture| architecture == "wasm32")
+}
+
 /// The source that src/scenario/builtin.rs includes.
 fn scenarios(sources: &Sources) -> String {
-    let is_site = env::var_os("CARGO_FEATURE_SITE").is_some()
-        && env::var_os("CARGO_CFG_TARGET_ARCH").is_some_and(|architecture| architecture == "wasm32");
     let mut entries = String::new();
     for source in &sources.entries {
         let Source { name, title, difficulty, keywords, paper_title, paper_url, earlier, json } = source;
-        let is_download = is_site && name != DEFAULT_SCENARIO;
+        let is_download = is_site() && name != DEFAULT_SCENARIO;
         let json = if is_download { None } else { Some(json) };
         let paper = format!("Paper {{ title: {paper_title:?}, url: {paper_url:?} }}");
         entries += &format!(
@@ -137,6 +141,7 @@ fn glossary() -> String {
         entries.sort_by_key(|(name, _)| name.to_lowercase());
         let term = |(name, definition): (&String, &Value)| {
             let definition = definition.as_str().unwrap_or_else(|| panic!("the definition of {name} must be a string"));
+            let definition = if is_site() && key == "terms" { "" } else { definition };
             format!("Term {{ name: {name:?}, definition: {definition:?} }},\n")
         };
         format!(

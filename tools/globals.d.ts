@@ -55,6 +55,11 @@ interface Window {
   faultlineScenario?(name: string): string | undefined;
   /** modules/parts.js. `names` are separated by spaces. */
   faultlineLoadScenarios?(names: string, offersRetry: boolean): Promise<unknown>;
+  /** definitions.js. The definition of each term of the glossary. */
+  faultlineDefinitions?: Record<string, string>;
+  /** modules/parts.js. */
+  faultlineDefinition?(name: string): string | undefined;
+  faultlineLoadDefinitions?(): Promise<unknown>;
   /** quickjs.js. Resolves to the engine of modules/quickjs/engine.js. */
   faultlineQuickJs?(math: Function): Promise<object>;
   /** modules/parts.js. Downloads quickjs.js and calls it. */

@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync, transformSync } from "esbuild";
+import { parse as parseToml } from "smol-toml";
 import { addEngineFiles, ENGINES } from "./engine-files.mjs";
 import { addFontFiles } from "./font-files.mjs";
 import { addQuickJsFiles } from "./quickjs-files.mjs";
@@ -43,6 +44,8 @@ addQuickJsFiles(bundle, release);
 addSiteFiles(bundle, { release, siteUrl });
 const sources = readSources(release);
 const scenarios = addScenarioFiles(bundle, sources);
+
+write("definitions.js", `faultlineDefinitions = ${JSON.stringify(parseToml(readFileSync("static/glossary.toml", "utf8")).terms)};\n`);
 
 // The JSON files of each language become one script, which lang.js loads.
 mkdirSync(join(bundle, "lang"), { recursive: true });

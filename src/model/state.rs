@@ -297,6 +297,10 @@ pub(crate) fn bottleneck(scope: &Scope) -> Option<(u32, f32)> {
     VIEWS.iter().find_map(|view| (view.bottleneck)(scope))
 }
 
+pub(crate) fn why_idle(scope: &Scope, id: NodeId) -> Option<String> {
+    VIEWS.iter().find_map(|view| (view.health.why_idle)(scope, id))
+}
+
 pub(crate) fn jobs_in_progress(world: &World) -> usize {
     VIEWS.iter().map(|view| (view.jobs_in_progress)(world)).sum()
 }

@@ -7,6 +7,7 @@ use crate::model::names::Vocabulary;
 pub struct Term {
     /// The singular form. A qualifier in parentheses distinguishes the meanings of one word.
     pub name: &'static str,
+    /// In the site's wasm, that of a term is empty, because the page downloads it.
     pub definition: &'static str,
 }
 

@@ -101,6 +101,10 @@ window.faultlineLoadWorkspace = () => requireScript("workspace.js", () => window
 // For src/ui/services/toml.rs.
 window.faultlineConvertToml = (text) => requireScript("toml.js", () => window.faultlineToml).then(() => window.faultlineToml?.(text));
 
+// For src/ui/hooks/definitions.rs.
+window.faultlineDefinition = (name) => window.faultlineDefinitions?.[name];
+window.faultlineLoadDefinitions = () => loadScript("definitions.js", () => window.faultlineDefinitions, "low");
+
 // For the scenario files, and for src/ui/scenarios.rs.
 window.faultlineAddScenario = (name, json) => void scenarios.set(name, json);
 window.faultlineScenario = (name) => scenarios.get(name);

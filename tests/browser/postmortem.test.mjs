@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { click, componentIs, notice, pause, place, standAt, sticksOut } from "./gestures.mjs";
+import { click, componentIs, notice, openTools, pause, place, standAt, sticksOut } from "./gestures.mjs";
 import { screenshot, setUp, wrong } from "./harness.mjs";
 
 const stage = await setUp();
@@ -16,6 +16,7 @@ async function paste(page) {
   await page.evaluate((text) => navigator.clipboard.writeText(text), SHOP);
   await page.keyboard.press("ControlOrMeta+V");
   await componentIs(page, "stripe-1", "up");
+  await openTools(page);
 }
 
 async function pointIn(locator) {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { click, componentIs, standAt } from "./gestures.mjs";
+import { click, componentIs, openTools, standAt } from "./gestures.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { LONG_ONLY } from "./sample.mjs";
 
@@ -20,6 +20,7 @@ async function openWith(t, flowchart) {
   await page.evaluate((text) => navigator.clipboard.writeText(text), flowchart);
   await page.keyboard.press("ControlOrMeta+V");
   await componentIs(page, "shop-api-1", "up");
+  await openTools(page);
   return page;
 }
 

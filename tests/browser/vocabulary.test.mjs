@@ -13,6 +13,7 @@ const shown = (term) => term.evaluate((element) => getComputedStyle(element, "::
 test("a term shows its definition on hover, focus and tap", async (t) => {
   const page = await stage.open(t, "#1.raft", { width: 1440, height: 900, hasTouch: true, firstVisit: true });
   const term = page.locator(".step-body .term").first();
+  await term.and(page.locator(':not([aria-description=""])')).waitFor();
   const definition = (await term.getAttribute("aria-description")).slice(0, 30);
   assert.equal(await shown(term), "none");
   for (const reach of [() => term.hover(), () => term.focus(), () => term.tap()]) {

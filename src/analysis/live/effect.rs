@@ -163,6 +163,10 @@ impl EffectStudy {
         let recent = consequences(sides.map(|side| last(side, RECENT)), instruments);
         // A violation stays, but it does not go on.
         let is_quiet = recent.iter().all(|consequence| matches!(consequence, Consequence::Violation(_)));
+        let is_stopped = |consequence: &Consequence| {
+            matches!(consequence, Consequence::Standstill(_) | Consequence::Stop { .. } | Consequence::Resumption)
+        };
+        let is_quiet = is_quiet && !effect.consequences.iter().any(is_stopped);
         if effect.measured >= instruments.units(HORIZON_UNITS) {
             effect.progress = Progress::Ended(effect.measured);
         } else if is_quiet && effect.measured >= instruments.units(SETTLING_UNITS) {

@@ -1,6 +1,6 @@
 //! How a system's health is read. A system declares the signals, and `analysis` measures and compares them.
 
-use crate::sim::{Micros, Status, fixed};
+use crate::sim::{Micros, NodeId, Status, fixed};
 
 use super::{Scope, format_duration};
 
@@ -9,10 +9,12 @@ pub(crate) struct Health {
     /// The system's own figures, most important first.
     pub indicators: &'static [Indicator],
     pub quorum: Option<Quorum>,
+    /// Returns a sentence that says why a running node gets no work, if the system knows.
+    pub why_idle: fn(&Scope, NodeId) -> Option<String>,
 }
 
 impl Health {
-    pub const NONE: Health = Health { workloads: &[], indicators: &[], quorum: None };
+    pub const NONE: Health = Health { workloads: &[], indicators: &[], quorum: None, why_idle: |_, _| None };
 }
 
 /// The requests of one kind of client. The names are those of its metrics or events.

@@ -82,6 +82,12 @@ impl Player {
         }
     }
 
+    /// Returns whether the scenario is being edited, or is the one that the user last edited.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn is_draft(&self) -> bool {
+        self.editor().is_some() || self.editor.is_draft(self.timeline.document())
+    }
+
     fn region_of(&self, id: NodeId) -> Option<String> {
         let world = &self.timeline.run().world;
         region_of(world, world.node(id)?).map(|name| name.to_string())

@@ -352,7 +352,7 @@ impl Player {
             self.state.announcer.skip_violations(&self.timeline);
         }
         let focus = match self.is_in_play() {
-            true => self.viewport.focus_for_play(&self.timeline.run().world, growing_groups(self.timeline.run())),
+            true => self.viewport.focus_for_play(&self.timeline.run().world, growing_groups(&self.timeline)),
             false => Focus { hidden, stacked, respaces, ..Focus::default() },
         };
         self.viewport.set_focus(focus);

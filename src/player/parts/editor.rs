@@ -122,6 +122,11 @@ impl EditorSession {
         self.open_for = (*edit != EditCommand::Leave).then(|| running.clone());
     }
 
+    #[cfg(target_arch = "wasm32")]
+    pub fn is_draft(&self, running: &Rc<Document>) -> bool {
+        self.started_editor().is_some_and(|editor| Rc::ptr_eq(editor.document(), running))
+    }
+
     fn started_editor(&self) -> Option<&Editor> {
         self.editor.as_deref().filter(|editor| editor.has_draft())
     }

@@ -1,12 +1,14 @@
 //! Words the effect of an action: what the user did, what changed, and how the system responded.
 
 use crate::analysis::live::{Consequence, Effect, Mechanism, Progress, Statistic};
-use crate::model::state::{Indicator, Signal, format_duration, format_number, format_percent};
+use crate::model::state::{Indicator, Signal, format_duration, format_number, format_percent, why_idle};
 use crate::player::text::capitalize;
 use crate::scenario::SimAction;
 use crate::sim::{Micros, PlainNumber};
 use crate::timeline::{TimedAction, Timeline};
 use crate::trace::describe_record;
+
+use super::state_view;
 
 /// The most consequences in the first sentence, and the most sentences that explain them.
 const MAX_CLAUSES: usize = 2;
@@ -71,9 +73,13 @@ pub fn describe_change(effect: &Effect) -> String {
     }
 }
 
+fn counted(count: u64, effect: &Effect) -> String {
+    tr!("{count} {noun}", noun = effect.noun[usize::from(count != 1)])
+}
+
 fn clause(consequence: &Consequence, effect: &Effect) -> String {
     let [request, requests] = effect.noun;
-    let counted = |count: u64| tr!("{count} {noun}", noun = if count == 1 { request } else { requests });
+    let counted = |count| counted(count, effect);
     match *consequence {
         Consequence::Violation(_) => tr!("a property was violated"),
         Consequence::Problem { clause, duration } => tr!("{clause} for about {}", format_duration(duration)),
@@ -139,7 +145,7 @@ pub fn explain(effect: &Effect, acted: &TimedAction, timeline: &Timeline) -> Vec
     }
     if let Some(event) = &effect.response {
         let delay = format_duration(event.at.since(acted.at));
-        sentences.push(tr!("{delay} later, {}.", describe_record(event, &run.world)));
+        sentences.push(tr!("{delay} after your action, {}.", describe_record(event, &run.world)));
     }
     let node = effect.node.map_or("", |id| run.world.name(id));
     for mechanism in &effect.mechanisms {
@@ -150,14 +156,16 @@ pub fn explain(effect: &Effect, acted: &TimedAction, timeline: &Timeline) -> Vec
             Mechanism::Quorum { members, needed, .. } => {
                 tr!("A quorum is {needed} of {members} nodes, and fewer are up and connected.")
             }
-            Mechanism::Share(0.0) => tr!("No work has reached {node}."),
+            Mechanism::Share(0.0) => {
+                let reason = effect.node.and_then(|id| why_idle(&state_view::scope(timeline, None), id));
+                tr!("No work has reached {node}.") + &reason.map(|reason| format!(" {reason}")).unwrap_or_default()
+            }
+            Mechanism::Requests([0, other]) => tr!("It would have started {}.", counted(other, effect)),
+            Mechanism::Requests([own, 0]) => tr!("It has started {}.", counted(own, effect)),
             Mechanism::Share(share) => {
                 tr!("{node} has done {} of its group's work.", format_percent((share as f32).max(0.01)))
             }
-            Mechanism::Requests([own, other]) => {
-                let noun = effect.noun[usize::from(own != 1)];
-                tr!("It has started {own} {noun} instead of {other}.")
-            }
+            Mechanism::Requests([own, other]) => tr!("It has started {} instead of {other}.", counted(own, effect)),
             Mechanism::Idle => tr!("It would have been idle anyway."),
             Mechanism::Role(about) => tr!("Its role: {about}"),
             Mechanism::TakenOver => tr!("The rest of its group took over its work."),

@@ -1,23 +1,25 @@
 //! The groups that keep a place on the canvas for another node.
 
 use crate::model::{Family, find_kind};
-use crate::scenario::{Group, Run, SimAction};
+use crate::scenario::{Group, SimAction};
 use crate::sim::{CompactSort, Naming};
+use crate::timeline::Timeline;
 
 /// More buttons would crowd the canvas. Any other group grows from the actions of its nodes.
 const MAX_OPENINGS: usize = 3;
 
 /// Returns the templates of the largest groups that can grow. Clients are left out, and so are single nodes if any
 /// group has several.
-pub fn growing_groups(run: &Run) -> Vec<u32> {
+pub fn growing_groups(timeline: &Timeline) -> Vec<u32> {
+    // The sizes are those of the scenario, which a lesson step may have reduced.
+    let (document, run) = (timeline.document(), timeline.run());
     let can_grow = |group: &Group| {
         find_kind(&group.kind).is_some_and(|kind| {
             let is_client = kind.family == Family::People || kind.is_test_harness;
             !is_client && kind.why_fixed_size.is_none() && kind.naming != Naming::Singleton && group.count > 0
         })
     };
-    let mut groups: Vec<(u32, &Group)> =
-        (0..).zip(&run.document().groups).filter(|(_, group)| can_grow(group)).collect();
+    let mut groups: Vec<(u32, &Group)> = (0..).zip(&document.groups).filter(|(_, group)| can_grow(group)).collect();
     // Of equal groups, the later is nearer to where the work is done.
     groups.compact_sort_by_key(|(template, group)| (u32::MAX - group.count, u32::MAX - template));
     let several = groups.iter().filter(|(_, group)| group.count > 1).count();

@@ -1,21 +1,20 @@
-//! The system's health: the replicas that lack an update.
+//! The system's health: how far the replicas are apart.
 
 use crate::model::state::{Health, Indicator, Scale, Scope, Signal};
 
 use super::replica::CrdtReplica;
 
 pub(super) const HEALTH: Health = Health {
-    indicators: &[Indicator::new(
-        "crdt-replica",
-        "the number of outdated replicas",
-        Signal::Gauge(outdated, Scale::ANY_COUNT),
-    )],
+    indicators: &[Indicator::new("crdt-replica", "the gap between the counters", Signal::Gauge(gap, GAP))],
     ..Health::NONE
 };
 
-/// A replica that is down counts too, because its state is on its disk.
-fn outdated(scope: &Scope) -> f64 {
+/// Replicas that are apart still work, so no gap is unhealthy.
+const GAP: Scale = Scale { resolution: 2.0, ..Scale::ANY_COUNT };
+
+/// Returns the highest counter less the lowest. A replica that is down has its counter on its disk.
+fn gap(scope: &Scope) -> f64 {
     let replicas = scope.all::<CrdtReplica>();
-    let states = replicas.iter().map(|replica| &replica.disk.state);
-    states.clone().filter(|own| !states.clone().all(|other| own.covers(other))).count() as f64
+    let counters = replicas.iter().map(|replica| replica.disk.state.counter.value());
+    (counters.clone().max().unwrap_or(0) - counters.min().unwrap_or(0)) as f64
 }

@@ -8,4 +8,5 @@ pub(super) const HEALTH: Health = Health {
         Condition::of_leader(scope, "pbft-replica", PRIMARY_PROBLEMS)
     })],
     quorum: Some(Quorum { kind: "pbft-replica", size: |members| (members + members.saturating_sub(1) / 3) / 2 + 1 }),
+    ..Health::NONE
 };

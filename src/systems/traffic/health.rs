@@ -1,6 +1,9 @@
 //! The system's health: the requests of its clients.
 
-use crate::model::state::{Health, Workload};
+use crate::model::state::{Health, Scope, Workload};
+use crate::sim::NodeId;
+
+use super::load_balancer::LoadBalancer;
 
 pub(super) const HEALTH: Health = Health {
     workloads: &[Workload {
@@ -11,5 +14,20 @@ pub(super) const HEALTH: Health = Health {
         failed: &["refused", "abandoned"],
         min_success: Workload::NEARLY_ALL,
     }],
+    why_idle,
     ..Health::NONE
 };
+
+fn why_idle(scope: &Scope, server: NodeId) -> Option<String> {
+    for balancer in scope.all::<LoadBalancer>() {
+        let Some(chooser) = balancer.state.map(|state| &state.calls.chooser) else { continue };
+        let name = scope.name(balancer.id);
+        if chooser.breaker_state(server).is_some() {
+            return Some(tr!("{name} has ejected it, and tries it again only after a while."));
+        }
+        if chooser.in_flight(server) > 0 {
+            return Some(tr!("It looks busy, because {name} still waits for the requests that were lost there."));
+        }
+    }
+    None
+}

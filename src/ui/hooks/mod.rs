@@ -2,6 +2,7 @@
 
 mod canvas;
 mod clipboard;
+mod definitions;
 mod document;
 mod focus;
 mod form;
@@ -19,6 +20,7 @@ mod workspace;
 
 pub use canvas::{StageCover, use_renderer, use_stage_canvas, use_view_canvas};
 pub use clipboard::use_copy;
+pub use definitions::{definition, use_definitions};
 pub use document::{use_document_theme, use_document_title};
 pub use focus::{use_autofocus, use_focus_recovery};
 pub use form::UpdateField;

@@ -105,6 +105,20 @@ fn a_dead_balancer_is_not_healthy_although_no_request_fails() {
 }
 
 #[test]
+fn a_restarted_server_that_gets_no_work_says_why() {
+    let mut player = play("balancing", 12);
+    player.dispatch(kill("server-1"));
+    wait(&mut player, Micros::secs(8));
+    player.dispatch(Action::Act(SimAction::Restart { node: "server-1".to_owned() }));
+    wait(&mut player, Micros::secs(8));
+    assert!(
+        text(&player).contains("No work has reached server-1. It looks busy, because balancer"),
+        "{}",
+        text(&player)
+    );
+}
+
+#[test]
 fn the_loss_of_a_leader_names_its_successor() {
     let mut player = play("raft", 5);
     let old = leader(&player);
@@ -113,8 +127,8 @@ fn the_loss_of_a_leader_names_its_successor() {
     assert_eq!(strip(&player)[0], "leader: !none");
     wait(&mut player, Micros::secs(5));
     let (new, text) = (leader(&player), text(&player));
-    assert!(text.contains("there was no leader for about "), "{text}");
-    assert!(text.contains(&format!(" later, {new} is elected leader in term ")), "{text}");
+    assert!(text.contains("There was no leader for about "), "{text}");
+    assert!(text.contains(&format!(" after your action, {new} is elected leader in term ")), "{text}");
     assert!(text.contains("The system has recovered."), "{text}");
 }
 
@@ -199,7 +213,10 @@ fn a_drag_of_the_slider_is_one_action() {
     }
     wait(&mut player, Micros::secs(15));
     let text = text(&player);
-    assert!(text.starts_with("You set “Request rate” to 20. So far, a typical request took "), "{text}");
+    assert!(
+        text.starts_with("You set “Request rate” to 20. So far, ") && text.contains("a typical request took "),
+        "{text}"
+    );
     player.dispatch(Action::Undo);
     assert_eq!(player.timeline().applied_count(), 0);
 }

@@ -6,7 +6,7 @@ use crate::player::{Player, parse_markup};
 use crate::scenario::{Term, paper};
 use crate::ui::components::lesson::Simplifications;
 use crate::ui::components::widgets::Prose;
-use crate::ui::hooks::{use_document, use_language, use_selector};
+use crate::ui::hooks::{definition, use_definitions, use_document, use_language, use_selector};
 
 #[component]
 pub fn Summary() -> Html {
@@ -16,6 +16,7 @@ pub fn Summary() -> Html {
         document.guided_steps().get(use_selector(Player::lesson_step)).map_or(&[][..], |step| &step.takeaways);
     let terms: Vec<&Term> =
         document.lesson.iter().flat_map(|lesson| &lesson.further).filter_map(|name| Term::find(name)).collect();
+    use_definitions(terms.first().copied());
 
     html! {
         <>
@@ -34,7 +35,7 @@ pub fn Summary() -> Html {
                     <dl>
                         for term in terms {
                             <dt><a href={format!("glossary.html#{}", term.anchor())} target="_blank">{ lang.text(term.name) }</a></dt>
-                            <dd>{ lang.text(term.definition) }</dd>
+                            <dd>{ lang.text(&definition(term)) }</dd>
                         }
                     </dl>
                 </details>

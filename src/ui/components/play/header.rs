@@ -43,20 +43,27 @@ pub fn ModeSwitch() -> Html {
     let session = use_session_handle();
     let is_playing = use_selector(Player::is_in_play);
     let other = use_selector(|player| {
-        let has_lesson = player.editor().is_none() && !player.timeline().document().guided_steps().is_empty();
+        let has_lesson =
+            player.is_guided() || !player.is_draft() && !player.timeline().document().guided_steps().is_empty();
         (has_lesson || player.can_play()).then_some(if has_lesson { OtherMode::Lesson } else { OtherMode::Edit })
     });
     let Some(other) = other else { return Html::default() };
     let name = if other == OtherMode::Lesson { "Lesson" } else { "Edit" };
     let onclick = move |_| {
         let edit = |command| Action::Edit(Rc::new(command));
-        let action = match (other, is_playing) {
-            (OtherMode::Lesson, true) => Action::Guide(GuideAction::Focus(true)),
-            (OtherMode::Lesson, false) => Action::Guide(GuideAction::Play),
-            (OtherMode::Edit, true) => edit(session.player().open_edit()),
-            (OtherMode::Edit, false) => edit(EditCommand::Leave),
-        };
-        session.dispatch(action);
+        match (other, is_playing) {
+            (OtherMode::Lesson, true) => session.dispatch(Action::Guide(GuideAction::Focus(true))),
+            (OtherMode::Lesson, false) => session.dispatch(Action::Guide(GuideAction::Play)),
+            (OtherMode::Edit, true) => {
+                let open = edit(session.player().open_edit());
+                session.dispatch(open);
+            }
+            (OtherMode::Edit, false) => {
+                session.dispatch(edit(EditCommand::Leave));
+                session.dispatch(Action::Select(None));
+                session.dispatch(Action::Guide(GuideAction::Play));
+            }
+        }
     };
     let (current, next) = if is_playing { ("Play mode", name) } else { (name, "Play mode") };
     // "Play" alone would be translated as the playback button is.

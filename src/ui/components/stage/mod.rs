@@ -76,7 +76,7 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
             <Announcements {embed} />
             <SeekProgress />
             if mode.is_none() {
-                if guided || !embed { <Callout /> }
+                if guided || !embed && !calm { <Callout /> }
                 if guided {
                     <SelectionTools />
                 } else if is_in_play {

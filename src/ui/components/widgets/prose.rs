@@ -5,7 +5,7 @@ use yew::prelude::*;
 use crate::model::{Family, KindInfo, find_kind};
 use crate::player::{Action, ResultModel, TextSpan, keep_units, shape_class};
 use crate::scene::family_name;
-use crate::ui::hooks::{use_language, use_pointer_wording, use_session_handle};
+use crate::ui::hooks::{definition, use_definitions, use_language, use_pointer_wording, use_session_handle};
 
 #[derive(Properties, PartialEq)]
 pub struct ProseProps {
@@ -22,6 +22,7 @@ pub fn Prose(ProseProps { parts, result }: &ProseProps) -> Html {
     let language = use_language();
     let word = use_pointer_wording();
     let (parts, lang) = language.paragraph(parts);
+    use_definitions(parts.iter().find_map(|part| if let TextSpan::Term(_, term) = part { Some(*term) } else { None }));
 
     let render = |part: &TextSpan| match part {
         TextSpan::Plain(text) => match result {
@@ -33,7 +34,7 @@ pub fn Prose(ProseProps { parts, result }: &ProseProps) -> Html {
             None => html! { <span {lang}>{ keep_units(&word(text)) }</span> },
         },
         TextSpan::Term(text, term) => html! {
-            <Defined {lang} definition={language.attr(term.definition)}>{ text }</Defined>
+            <Defined {lang} definition={language.attr(&definition(term))}>{ text }</Defined>
         },
         TextSpan::Kind(text, name, family) => html! {
             <b
@@ -63,7 +64,7 @@ pub struct DefinedProps {
 
 /// Text that shows its definition on hover, focus or tap. Escape hides it.
 #[component]
-pub fn Defined(DefinedProps { definition, lang, tabbable, children }: &DefinedProps) -> Html {
+pub fn Defined(DefinedProps { definition: text, lang, tabbable, children }: &DefinedProps) -> Html {
     let dismissed = use_state_eq(|| false);
     let show = |dismissed: UseStateHandle<bool>| move |_: FocusEvent| dismissed.set(false);
     let onkeydown = {
@@ -76,7 +77,7 @@ pub fn Defined(DefinedProps { definition, lang, tabbable, children }: &DefinedPr
             class={classes!("term", dismissed.then_some("dismissed"))}
             lang={*lang}
             tabindex={if *tabbable { "0" } else { "-1" }}
-            aria-description={definition}
+            aria-description={text}
             onfocusout={show(dismissed.clone())}
             // Inside a label, a tap would otherwise operate the control.
             onclick={|event: MouseEvent| event.prevent_default()}

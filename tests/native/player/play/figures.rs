@@ -210,7 +210,7 @@ pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
         let is_sum = ["failed calls", "undeliverable", "decisions", "commits"].iter().any(|title| text.contains(title));
         is_sum || metrics.any(|name| is_rate(with.samples(name), shown[0]) && is_rate(without.samples(name), shown[1]))
     });
-    expect("@ later", &|shown| {
+    expect("@ after your action", &|shown| {
         let is_event = |record: &Record| matches!(record.what, RecordKind::Fact(_) | RecordKind::Note(_));
         with.count(|record| is_event(record) && is_about(shown[0], since(record.at))) > 0.0
     });
@@ -219,9 +219,9 @@ pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
     expect("It caused #", &|shown| shown[0] == with.samples("retries") - without.samples("retries"));
     expect("No work has reached", &|_| own_work == 0.0);
     expect("has done # of its", &|shown| (100.0 * own_work / group_work - shown[0]).abs() <= 1.0);
-    expect("has started # _ instead of", &|shown| {
-        shown[0] == with.count(|record| Some(record.node) == target && is_start(record))
-    });
+    let started = both(&|side| side.count(|record| Some(record.node) == target && is_start(record)));
+    expect("has started #", &|shown| shown[0] == started[0]);
+    expect("would have started #", &|shown| started == [0.0, shown[0]]);
     expect("idle anyway", &|_| {
         let is_message = |record: &Record| matches!(record.what, RecordKind::Sent { .. } | RecordKind::Arrived { .. });
         without.count(|record| Some(record.node) == target && is_message(record)) == 0.0
