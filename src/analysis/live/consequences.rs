@@ -15,7 +15,7 @@ const MIN_EVENTS: u64 = 5;
 /// Work has stopped if the other run has done this much of it since.
 const MIN_MISSED: u64 = 4;
 /// A request is stuck once it has taken this many thousandths of the time of the slowest success.
-const PATIENCE_PERMILLE: u64 = 1_300;
+const STUCK_PERMILLE: u64 = 1_300;
 /// The smallest relative difference between two rates that is worth mentioning, and the standard errors that it needs.
 const RATE_CHANGE: f64 = 0.1;
 const STANDARD_ERRORS: f64 = 4.0;
@@ -64,10 +64,10 @@ pub(crate) enum Consequence {
         ended: u64,
         within: Micros,
     },
-    /// So many requests have waited for at least `patience`.
+    /// So many requests have waited for at least `threshold`.
     Stuck {
         waiting: [u64; 2],
-        patience: Micros,
+        threshold: Micros,
     },
     /// The rate of an indicator since the action, or its level.
     Level {
@@ -216,18 +216,18 @@ impl Comparison<'_> {
         Some(Consequence::Failures { failed, ended, within: self.duration(failing) })
     }
 
-    fn patience(&self) -> Micros {
+    fn stuck_threshold(&self) -> Micros {
         let slowest = self.totals.iter().filter_map(|total| Some(total.slowest?.latency)).min();
-        self.instruments.patience(slowest.unwrap_or_default().scaled(PATIENCE_PERMILLE))
+        self.instruments.stuck_threshold(slowest.unwrap_or_default().scaled(STUCK_PERMILLE))
     }
 
     fn stuck_counts(&self) -> [u64; 2] {
-        self.totals.each_ref().map(|total| count_within(&total.waits, self.patience().0..u64::MAX))
+        self.totals.each_ref().map(|total| count_within(&total.waits, self.stuck_threshold().0..u64::MAX))
     }
 
     fn stuck(&self) -> Option<Consequence> {
         let waiting = self.stuck_counts();
-        self.is_notable(waiting).then(|| Consequence::Stuck { waiting, patience: self.patience() })
+        self.is_notable(waiting).then(|| Consequence::Stuck { waiting, threshold: self.stuck_threshold() })
     }
 
     fn latency(&self) -> Option<Consequence> {

@@ -20,7 +20,7 @@ const LEAD_UNITS: u64 = 8;
 const SETTLING_UNITS: u64 = 6;
 const HORIZON_UNITS: u64 = 60;
 
-/// How far an effect has come.
+/// Says whether an effect is still unfolding.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) enum Progress {
     /// The runs still differ, or may yet.
@@ -305,8 +305,8 @@ fn response([with, without]: [&[Sample]; 2]) -> Option<Record> {
 fn example(consequence: &Consequence, with: &Sample) -> Option<Request> {
     match consequence {
         Consequence::Failures { failed: [own, other], .. } if own > other => with.last_failure,
-        Consequence::Stuck { waiting: [own, other], patience } if own > other => {
-            with.oldest_open.filter(|request| request.latency >= *patience)
+        Consequence::Stuck { waiting: [own, other], threshold } if own > other => {
+            with.oldest_open.filter(|request| request.latency >= *threshold)
         }
         Consequence::Latency { values: [own, other], .. } if own > other => with.slowest,
         _ => None,

@@ -17,7 +17,7 @@ const LEAD_UNITS: u64 = 12;
 const WINDOW: usize = 3 * Instruments::PER_UNIT;
 const MIN_REQUESTS: u64 = 10;
 /// A request is stuck once it has taken this many thousandths of the time of the slowest success.
-const PATIENCE_PERMILLE: u64 = 2_000;
+const STUCK_PERMILLE: u64 = 2_000;
 /// Work has stopped after this many of its usual gaps without any.
 const SILENT_GAPS: usize = 8;
 const TAIL_QUANTILE: f64 = 0.99;
@@ -180,8 +180,8 @@ fn read_requests(samples: &[Sample], instruments: &Instruments) -> (Value, Value
     let (mut window, stuck) = loop {
         let window = total(last(samples, length));
         // Like a failure, a stuck request counts for one window.
-        let patience = instruments.patience(window.slowest_latency().scaled(PATIENCE_PERMILLE)).0;
-        let stuck = patience..patience + length as u64 * instruments.step.0;
+        let threshold = instruments.stuck_threshold(window.slowest_latency().scaled(STUCK_PERMILLE)).0;
+        let stuck = threshold..threshold + length as u64 * instruments.step.0;
         let ended = window.succeeded + window.failed + count_within(&window.waits, stuck.clone());
         if ended >= MIN_REQUESTS || length >= 4 * WINDOW {
             break (window, stuck);

@@ -57,7 +57,7 @@ impl Instruments {
     }
 
     /// Returns the wait from which a request counts as stuck, given the longest that is normal.
-    pub fn patience(&self, normal: Micros) -> Micros {
+    pub fn stuck_threshold(&self, normal: Micros) -> Micros {
         Micros(super::sample::two_digits(self.unit.max(normal).0))
     }
 

@@ -349,7 +349,7 @@ impl Player {
         let result = self.timeline.perform(sim_action.clone());
         self.state.is_modified |= result.is_ok();
         if result.is_ok() {
-            self.join_gesture();
+            self.note_own_action();
         }
         if result.is_ok() && self.state.playback.is_backward() {
             // The next frame would rewind past the action.

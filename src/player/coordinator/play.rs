@@ -98,7 +98,6 @@ impl Player {
     }
 
     /// Enters Play in an embed that asks for it, with the run of its link.
-    #[cfg(target_arch = "wasm32")]
     pub(crate) fn offer_play(&mut self) {
         if self.is_pristine { self.start_play() } else { self.enter_play() }
     }
@@ -168,9 +167,11 @@ impl Player {
         views_by_size(groups).iter().find_map(|view| view.default_subject).map(str::to_owned)
     }
 
-    /// Makes one undo step of the actions that get one answer.
-    pub(super) fn join_gesture(&mut self) {
+    /// Takes note of the user's action. Those that get one answer become one undo step.
+    pub(super) fn note_own_action(&mut self) {
         let gesture = latest_gesture(&self.timeline);
+        // The user may have undone a lesson's setup, or acted before it.
+        self.play.first_own_action = self.play.first_own_action.min(gesture.start);
         if self.is_calm() && gesture.len() > 1 {
             self.timeline.group_for_undo(gesture.end - 2);
         }

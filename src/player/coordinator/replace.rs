@@ -36,7 +36,7 @@ impl Player {
         let is_in_play = self.is_in_play();
         self.replace_with(player);
         if is_in_play {
-            self.enter_play();
+            self.offer_play();
         }
         if keeps_auto_speed {
             self.state.playback.set_automatic();

@@ -99,13 +99,13 @@ fn clause(consequence: &Consequence, effect: &Effect) -> String {
             tr!("{failed} of {} failed within {}", counted(ended), format_duration(within))
         }
         Consequence::Failures { failed: [failed, other], .. } => tr!("{} failed instead of {other}", counted(failed)),
-        Consequence::Stuck { waiting: [waiting, other], patience } => {
+        Consequence::Stuck { waiting: [waiting, other], threshold } => {
             let stuck = tr_count!(
                 waiting,
                 "{} {noun} is still waiting after {time}",
                 "{} {noun} are still waiting after {time}",
                 noun = if waiting == 1 { request } else { requests },
-                time = format_duration(patience)
+                time = format_duration(threshold)
             );
             if other == 0 { stuck } else { tr!("{stuck}, instead of {other}") }
         }

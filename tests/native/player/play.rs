@@ -271,6 +271,18 @@ fn play_keeps_the_run_of_a_step_and_lesson_returns_to_it() {
 }
 
 #[test]
+fn an_action_before_the_setup_of_a_step_gets_an_answer() {
+    let steps = crate::shared::sim::scenario("raft").guided_steps().len();
+    let mut players = (1..=steps).map(|step| open_step("raft", step));
+    let mut player = players.find(|player| !player.timeline().actions().is_empty()).expect("a step with a setup");
+    player.dispatch(Action::Guide(GuideAction::Play));
+    player.dispatch(Action::Pause);
+    seek(&mut player, Time::ZERO);
+    player.dispatch(Action::Act(SimAction::Pause { node: "server-1".to_owned() }));
+    assert_eq!(text(&player), "You paused server-1.");
+}
+
+#[test]
 fn a_released_link_opens_with_the_tools() {
     assert!(!open("1~raft.kill~server-1~2s.at~3s.end").is_in_play());
 }

@@ -1,4 +1,4 @@
-//! What the latest action did.
+//! Shows the answer to the latest action.
 
 use yew::prelude::*;
 

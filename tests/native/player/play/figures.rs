@@ -86,7 +86,7 @@ impl Side {
     }
 
     /// Counts the requests that have been open for at least so many microseconds.
-    fn waiting(&self, patience: f64) -> f64 {
+    fn waiting(&self, threshold: f64) -> f64 {
         let mut open: Vec<(NodeId, Time)> = Vec::new();
         for record in self.earlier.iter().chain(&self.records) {
             let Some((success, _)) = self.client(record) else { continue };
@@ -111,7 +111,7 @@ impl Side {
                 open.remove(index);
             }
         }
-        open.iter().filter(|(_, at)| self.run.world.now().since(*at).0 as f64 >= patience).count() as f64
+        open.iter().filter(|(_, at)| self.run.world.now().since(*at).0 as f64 >= threshold).count() as f64
     }
 
     fn count(&self, is_match: impl Fn(&Record) -> bool) -> f64 {

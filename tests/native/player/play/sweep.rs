@@ -1,12 +1,13 @@
 //! Kills, restarts and adds a node of every group. With `--nocapture`, the tests print every answer.
 
-use faultline::player::{Action, Player, answer, health};
+use faultline::player::{Action, GuideAction, Player, add_buttons, answer, health};
 use faultline::scenario::{SimAction, builtins};
 use faultline::sim::Micros;
 
 use super::{figures, offered, play, seek, settle, strip, text, wait};
 use crate::shared::length::sample;
 use crate::shared::player::kill;
+use crate::shared::sim::parse_document;
 
 /// A whole number of samples at every speed.
 const OBSERVED: Micros = Micros::secs(8);
@@ -79,6 +80,28 @@ fn every_figure_of_an_answer_is_true() {
     assert!(checked.len() > 10);
     let errors: Vec<String> = checked.into_iter().filter_map(Result::err).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
+}
+
+#[test]
+fn templates_and_imported_architectures_have_health_and_answers() {
+    let flowchart = "flowchart LR\n  users((Users)) --> lb[Load balancer] --> api[API x3] --> db[(Postgres)]";
+    let mut players = vec![Player::from_text(flowchart).unwrap()];
+    for name in ["balanced", "queued", "replicated", "ring"] {
+        let path = format!("{}/static/templates/{name}.toml", env!("CARGO_MANIFEST_DIR"));
+        players.push(Player::new(parse_document(&std::fs::read_to_string(path).unwrap()).into()).unwrap());
+    }
+    for mut player in players {
+        player.dispatch(Action::Resize(1280.0, 470.0));
+        player.dispatch(Action::Guide(GuideAction::Play));
+        player.dispatch(Action::Pause);
+        wait(&mut player, Micros::secs(WARM_UP_SECONDS));
+        assert!(health(&player).figures.iter().all(|figure| !figure.is_bad), "{:?}", strip(&player));
+        let add = add_buttons(&player).remove(0).action;
+        let mut checked = act(&mut player, add);
+        let second = player.timeline().run().world.nodes().map(|(_, node)| node.name.to_string()).nth(1).unwrap();
+        checked.extend(act(&mut player, kill(&second)));
+        assert!(!checked.is_empty() && checked.iter().all(Result::is_ok), "{checked:?}");
+    }
 }
 
 #[test]
