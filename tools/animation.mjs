@@ -2,34 +2,33 @@
 //
 //   make animation
 
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";
+import { writeFileSync } from "node:fs";
+import { DIST, launch, load, started, visit } from "../tests/browser/harness.mjs";
 import { serve } from "./server.mjs";
 
-const FRAME_MS = 100;
+const { GIFEncoder, applyPalette, quantize } = load("gifenc");
+const { PNG } = load("pngjs");
 
-const folder = mkdtempSync(join(tmpdir(), "faultline-frames-"));
+const FRAME_MS = 100;
+const SIZE = { width: 900, height: 600 };
+const COLORS = 127;
+
 const [host, browser] = [await serve({ root: DIST }), await launch()];
-const { page } = await visit(browser, `${host.url}/#1~raft.at~6s.speed~0_5.view~play.play.end`, { width: 900, height: 600 });
+const { page } = await visit(browser, `${host.url}/#1~raft.at~6s.speed~0_5.view~play.play.end`, SIZE);
 await started(page);
 await page.locator(".health svg").first().waitFor();
 // A screenshot takes longer than a frame, so the page's clock advances only between two of them.
 await page.clock.install();
 await page.clock.pauseAt(Date.now() + 1000);
 
-/** @type {string[]} */
+/** @type {Uint8Array[]} */
 const frames = [];
 
 /** @param {number} seconds */
 async function record(seconds) {
   for (let elapsed = 0; elapsed < seconds * 1000; elapsed += FRAME_MS) {
     await page.clock.runFor(FRAME_MS);
-    const path = join(folder, `${frames.length}.png`);
-    await page.screenshot({ path });
-    frames.push(path);
+    frames.push(PNG.sync.read(await page.screenshot()).data);
   }
 }
 
@@ -44,5 +43,19 @@ await record(3.5);
 await browser.close();
 await host.close();
 
-execFileSync("convert", ["-delay", String(FRAME_MS / 10), ...frames, "+dither", "-colors", "96", "+map", "-layers", "Optimize", process.argv[2]]);
-rmSync(folder, { recursive: true });
+const palette = quantize(new Uint8Array(Buffer.concat(frames.filter((_, index) => index % 16 === 0))), COLORS);
+const transparentIndex = palette.length;
+const gif = GIFEncoder();
+/** @type {Uint8Array | undefined} */
+let previous;
+for (const frame of frames) {
+  /** @type {Uint8Array} */
+  const pixels = applyPalette(frame, palette);
+  // A frame is drawn over the one before, so it needs only the pixels that change.
+  const changes = pixels.map((color, index) => (color === previous?.[index] ? transparentIndex : color));
+  const colors = previous ? undefined : [...palette, [0, 0, 0]];
+  gif.writeFrame(changes, SIZE.width, SIZE.height, { palette: colors, delay: FRAME_MS, transparent: true, transparentIndex, dispose: 1 });
+  previous = pixels;
+}
+gif.finish();
+writeFileSync(process.argv[2], gif.bytes());

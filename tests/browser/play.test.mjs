@@ -97,6 +97,7 @@ test("the address of Play gives another visitor the same answer", async (t) => {
 
 test("Play is one click from the gallery and from a lesson, and Tools keeps its run", async (t) => {
   const page = await stage.goto(t, `${stage.host.url}/gallery.html`, DESKTOP);
+  await page.locator(".side-trips > summary").click();
   await page.locator("[data-name=balancing]").getByRole("link", { name: "Play with it" }).click();
   await started(page);
   await button(page, "Lesson").click();
@@ -132,7 +133,7 @@ test("the answer is in the reader's language", async (t) => {
   await page.locator(".stage .unseen button", { hasText: leader }).first().focus();
   await page.keyboard.press("k");
   await page.locator(".bar").press("Shift+ArrowRight");
-  await answer(page, "系统已经恢复");
+  await answer(page, "当选为任期 2 的领导者");
   const text = await page.locator(".health, #effect, .modes").allInnerTexts();
   assert.doesNotMatch(text.join(" ").replaceAll(/server-\d|p99|\bm?s\b/g, ""), /[a-z]/i);
 });
@@ -151,7 +152,7 @@ for (const [width, height] of [[360, 620], [680, 480]]) {
     await page.mouse.click(x, y);
     await button(frame, "Kill").click();
     await componentIs(frame, "server-2", "crashed");
-    await answer(frame, /to it (was|were) lost/);
+    await answer(frame, /to server-2 (was|were) lost/);
     await button(frame, "Add server").click();
     await answer(frame, "You added server-6.");
     assert.deepEqual(await sticksOut(frame), []);

@@ -26,6 +26,9 @@ const MAX_RATIO: f64 = 1.5;
 const OUTLIER_RATIO: f64 = 4.0;
 /// The smallest relative difference between two levels that is worth mentioning.
 const LEVEL_CHANGE: f64 = 0.05;
+/// A tendency is a difference of at least so many requests, and of one part in so many.
+const MIN_TENDENCY: u64 = 3;
+const TENDENCY_DIVISOR: u64 = 5;
 /// The number of samples that count as the present.
 pub(super) const RECENT: usize = 3 * Instruments::PER_UNIT;
 
@@ -118,6 +121,16 @@ pub(super) fn consequences(sides: [&[Sample]; 2], instruments: &Instruments) -> 
         found.push(Consequence::Successes([with.succeeded, without.succeeded]));
     }
     found
+}
+
+/// Returns a difference that a viewer would notice, although there are too few requests to rule out chance.
+pub(super) fn tendency([with, without]: &[Sample; 2]) -> Option<Consequence> {
+    let is_large = |a: u64, b: u64| a.abs_diff(b) >= MIN_TENDENCY.max(a.max(b) / TENDENCY_DIVISOR);
+    if with.failed > without.failed && is_large(with.failed, without.failed) {
+        let (failed, ended) = ([with.failed, without.failed], with.failed + with.succeeded);
+        return Some(Consequence::Failures { failed, ended, within: Micros::ZERO });
+    }
+    is_large(with.succeeded, without.succeeded).then_some(Consequence::Successes([with.succeeded, without.succeeded]))
 }
 
 fn counts_differ([a, b]: [u64; 2]) -> bool {
@@ -275,13 +288,17 @@ impl Comparison<'_> {
 
     /// Compares the recent means of a level, or else those since the action.
     fn mean(&self, index: usize, indicator: &'static Indicator, scale: &Scale) -> Option<Consequence> {
-        let recent = self.sides.map(|side| total(last(side, Instruments::PER_UNIT)));
-        for (totals, is_current) in [(&recent, true), (&self.totals, false)] {
-            let [Some(a), Some(b)] = totals.each_ref().map(|total| total.points[index].mean()) else { continue };
-            if (a - b).abs() >= scale.resolution.max(LEVEL_CHANGE * a.max(b)) {
-                return Some(Consequence::Level { indicator, values: [a, b], is_current });
-            }
+        let differing = |samples: usize| {
+            let [a, b] = self.sides.map(|side| total(last(side, samples)).points[index].mean());
+            let (a, b) = a.zip(b)?;
+            ((a - b).abs() >= scale.resolution.max(LEVEL_CHANGE * a.max(b))).then_some([a, b])
+        };
+        let mut current = differing(Instruments::PER_UNIT);
+        // A gauge has an exact value, which the canvas shows too.
+        if matches!(indicator.signal, Signal::Gauge(..)) {
+            current = current.and(differing(1));
         }
-        None
+        let values = current.or_else(|| differing(usize::MAX))?;
+        Some(Consequence::Level { indicator, values, is_current: current.is_some() })
     }
 }

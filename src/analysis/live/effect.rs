@@ -9,9 +9,9 @@ use crate::scenario::SimAction;
 use crate::sim::{Micros, NodeId, Status, Time};
 use crate::timeline::{TimedAction, Timeline};
 
-use super::consequences::{Consequence, RECENT, Statistic, consequences};
+use super::consequences::{Consequence, RECENT, Statistic, consequences, tendency};
 use super::instruments::Instruments;
-use super::sample::{Request, Sample, last, total};
+use super::sample::{Request, Sample, count_within, last, total};
 use super::track::{Track, is_alike};
 
 /// How long before the action open requests are noted, how long an effect takes at least to settle, and how long it is
@@ -19,12 +19,18 @@ use super::track::{Track, is_alike};
 const LEAD_UNITS: u64 = 8;
 const SETTLING_UNITS: u64 = 6;
 const HORIZON_UNITS: u64 = 60;
+/// Before this many units, the lack of an effect says nothing.
+const EARLY_UNITS: u64 = 2;
+/// A node is avoided if it does less than one part in this many of an even share.
+const AVOIDED_DIVISOR: u64 = 4;
 
 /// Says whether an effect is still unfolding.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) enum Progress {
-    /// The runs still differ, or may yet.
+    /// It has hardly had time to appear.
     #[default]
+    Early,
+    /// The runs still differ, or may yet.
     Ongoing,
     /// The last few seconds alone show no clear difference.
     Settled,
@@ -40,7 +46,7 @@ pub(crate) enum Mechanism {
     /// So many of its group's members can reach each other, and the group needs so many.
     Quorum { connected: usize, members: usize, needed: usize },
     /// It is new or repaired, and has handled this share of its group's messages.
-    Share(f64),
+    Share { share: f64, is_avoided: bool },
     /// It is a client, and has started so many requests with the action and without it.
     Requests([u64; 2]),
     /// Without the action, it would not have sent or received anything either.
@@ -51,6 +57,10 @@ pub(crate) enum Mechanism {
     Lost(u64),
     /// So many more calls were retried.
     Retries(u64),
+    /// Despite a repair, there have been so many retries, which is more than the successes.
+    RetryStorm(u64),
+    /// Despite a repair, requests from before it are still open.
+    Leftovers,
     /// Nothing has changed, so it may help to know what it does: this sentence.
     Role(&'static str),
 }
@@ -65,6 +75,10 @@ pub(crate) struct Effect {
     pub measured: Micros,
     pub progress: Progress,
     pub consequences: Vec<Consequence>,
+    /// If there are none, a large difference that chance could still explain.
+    pub tendency: Option<Consequence>,
+    /// Whether the action restores a node or a link, or adds a node.
+    pub is_remedy: bool,
     /// An event that occurs only with the action.
     pub response: Option<Record>,
     pub mechanisms: Vec<Mechanism>,
@@ -173,12 +187,21 @@ impl EffectStudy {
             let has_recovered =
                 !effect.consequences.is_empty() && effect.consequences.iter().all(|harm| has_ended(harm, sides[0]));
             effect.progress = if has_recovered { Progress::Recovered } else { Progress::Settled };
+        } else if effect.measured >= instruments.units(EARLY_UNITS) {
+            effect.progress = Progress::Ongoing;
         }
         effect.response = response(sides);
         let totals = sides.map(total);
+        if effect.consequences.is_empty() {
+            effect.tendency = tendency(&totals);
+        }
+        effect.is_remedy = self.is_repair() || matches!(self.action(), SimAction::Add { .. });
         effect.mechanisms.extend(self.quorum(&timeline.run().world));
         if count >= Instruments::PER_UNIT {
             effect.mechanisms.extend(self.mechanisms(&totals, &timeline.run().world, effect.consequences.is_empty()));
+        }
+        if self.is_repair() && effect.progress != Progress::Early {
+            effect.mechanisms.extend(aftermath(&totals[0], effect.measured));
         }
         effect.example = effect.consequences.iter().find_map(|consequence| example(consequence, &totals[0]));
         effect
@@ -186,6 +209,14 @@ impl EffectStudy {
 
     fn action(&self) -> &SimAction {
         &self.with.actions[self.gesture.end - 1].act
+    }
+
+    fn is_repair(&self) -> bool {
+        use SimAction::{Heal, HealAll, Rejoin, Restart, Resume, Slow};
+        matches!(
+            self.action(),
+            Restart { .. } | Resume { .. } | Rejoin { .. } | Heal { .. } | HealAll {} | Slow { factor: 1.0, .. }
+        )
     }
 
     fn quorum(&self, world: &World) -> Option<Mechanism> {
@@ -225,10 +256,13 @@ impl EffectStudy {
         // A node that only forwards messages serves none.
         let [handled, by_others] = if own.served == [0, 0] { own.received } else { own.served };
         let missed = other.served[0].saturating_sub(own.served[0]);
+        let node = self.with.watched.and_then(|id| world.node(id));
+        let members = node.map_or(0, |node| world.members(node.template as usize).len() as u64);
         if started[0] != started[1] {
             found.push(Mechanism::Requests(started));
         } else if !is_fault && by_others > 0 {
-            found.push(Mechanism::Share(handled as f64 / (handled + by_others) as f64));
+            let is_avoided = (handled + 1) * AVOIDED_DIVISOR * members <= handled + by_others;
+            found.push(Mechanism::Share { share: handled as f64 / (handled + by_others) as f64, is_avoided });
         } else if is_fault
             && missed > 2
             && 2 * missed > other.served[0]
@@ -241,9 +275,7 @@ impl EffectStudy {
         if with.retries > 2 * without.retries {
             found.push(Mechanism::Retries(with.retries - without.retries));
         }
-        let node = self.with.watched.and_then(|id| world.node(id));
-        let is_alone = node.is_some_and(|node| world.members(node.template as usize).len() == 1);
-        if is_fault && is_unaffected && is_alone {
+        if is_fault && is_unaffected && members == 1 {
             found.extend(node.and_then(|node| find_kind(node.kind)).map(|kind| Mechanism::Role(kind.about)));
         }
         if is_fault && own.lost > 0 && other.lost == 0 {
@@ -251,6 +283,15 @@ impl EffectStudy {
         }
         found
     }
+}
+
+/// Returns what a fault has left behind, given the samples since its repair.
+fn aftermath(with: &Sample, measured: Micros) -> Option<Mechanism> {
+    const MIN_RETRIES: u64 = 10;
+    if with.retries > with.succeeded.max(MIN_RETRIES) {
+        return Some(Mechanism::RetryStorm(with.retries));
+    }
+    (count_within(&with.waits, measured.0 + 1..u64::MAX) > 0).then_some(Mechanism::Leftovers)
 }
 
 /// Returns whether a consequence is harm that the last samples no longer have, although requests succeed in them.

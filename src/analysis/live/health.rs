@@ -151,14 +151,15 @@ impl HealthLog {
     fn read_row(&self) -> Vec<Value> {
         let instruments = &self.track.instruments;
         let samples = last(&self.track.samples, (SPAN_UNITS as usize) * Instruments::PER_UNIT);
-        let (success, latency) = read_requests(samples, instruments);
+        let throughput = read_progress(samples, instruments, &|sample| sample.succeeded);
+        let (success, latency) = read_requests(samples, instruments, throughput.is_bad);
         let mut indicators = instruments.indicators.iter().enumerate();
         let mut row = Vec::new();
         for topic in &self.topics {
             row.push(match topic {
                 Topic::Success => success.clone(),
                 Topic::TailLatency => latency.clone(),
-                Topic::Throughput => read_progress(samples, instruments, &|sample| sample.succeeded),
+                Topic::Throughput => throughput.clone(),
                 Topic::Indicator(_) | Topic::NodesUp => match indicators.next() {
                     Some((index, indicator)) => read_indicator(samples, instruments, index, &indicator.signal),
                     None => Value::default(),
@@ -174,8 +175,8 @@ fn of_condition(condition: Condition) -> Value {
     Value { number: Some(if is_bad { 0.0 } else { 1.0 }), condition: Some(condition), is_lower_bound: false, is_bad }
 }
 
-/// Returns the share of successes and the tail latency.
-fn read_requests(samples: &[Sample], instruments: &Instruments) -> (Value, Value) {
+/// Returns the share of successes and the tail latency. `has_stopped` says that no request succeeds any more.
+fn read_requests(samples: &[Sample], instruments: &Instruments, has_stopped: bool) -> (Value, Value) {
     let mut length = WINDOW;
     let (mut window, stuck) = loop {
         let window = total(last(samples, length));
@@ -191,7 +192,11 @@ fn read_requests(samples: &[Sample], instruments: &Instruments) -> (Value, Value
     let stuck_count = count_within(&window.waits, stuck.clone());
     let requests = window.succeeded + window.failed + stuck_count;
     let is_blocked = requests == 0 && count_within(&window.waits, stuck.start..u64::MAX) > 0;
-    let share = (requests > 0 || is_blocked).then(|| window.succeeded as f64 / requests.max(1) as f64);
+    // A few blocked clients send too little to outweigh the successes from before.
+    let share = match is_blocked || has_stopped && !window.waits.is_empty() {
+        true => Some(0.0),
+        false => (requests > 0).then(|| window.succeeded as f64 / requests as f64),
+    };
     let success = Value {
         number: share,
         is_bad: share.is_some_and(|share| share < instruments.min_success()),
@@ -234,7 +239,7 @@ fn read_indicator(samples: &[Sample], instruments: &Instruments, index: usize, s
         }
         Signal::Mean(_, scale) | Signal::Gauge(_, scale) => {
             let (mut sum, mut values) = (0.0, 0);
-            for sample in last(samples, Instruments::PER_UNIT) {
+            for sample in last(samples, if matches!(signal, Signal::Gauge(..)) { 1 } else { Instruments::PER_UNIT }) {
                 sum += sample.points[index].sum;
                 values += count(sample);
             }

@@ -11,7 +11,8 @@ pub(super) struct Instruments {
     /// The number of indicators that the first system with any has.
     pub main_indicators: usize,
     pub quorums: Vec<&'static Quorum>,
-    /// The time in which a viewer takes in a change: about 2 s of playback in slow motion, and otherwise 1 s.
+    pub responses: Vec<&'static str>,
+    /// The time in which a viewer takes in a change: about 1 s of playback.
     pub unit: Micros,
     /// The time between two samples.
     pub step: Micros,
@@ -30,6 +31,7 @@ impl Instruments {
             indicators: Vec::new(),
             main_indicators: 0,
             quorums: Vec::new(),
+            responses: Vec::new(),
             unit: Micros(step.0 * Instruments::PER_UNIT as u64),
             step,
         };
@@ -37,6 +39,7 @@ impl Instruments {
             instruments.workloads.extend(view.health.workloads.iter().filter(|workload| has_kind(workload.client)));
             instruments.indicators.extend(view.health.indicators.iter().filter(|indicator| has_kind(indicator.kind)));
             instruments.quorums.extend(&view.health.quorum);
+            instruments.responses.extend(view.health.responses);
             if instruments.main_indicators == 0 {
                 instruments.main_indicators = instruments.indicators.len();
             }

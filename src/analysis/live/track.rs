@@ -166,7 +166,9 @@ impl Track {
                 self.observe_metric(name, *value);
                 self.observe_request(&record, name, Some(Micros(*value)));
             }
-            RecordKind::Fact(event) if event.is_milestone() => self.keep_event(record),
+            RecordKind::Fact(event) if event.is_milestone() || self.instruments.responses.contains(&event.name()) => {
+                self.keep_event(record)
+            }
             RecordKind::Fact(event) => self.observe_request(&record, event.name(), None),
             RecordKind::Note(_) => self.keep_event(record),
             RecordKind::Crashed { .. } | RecordKind::Removed { .. } => {

@@ -9,12 +9,15 @@ pub(crate) struct Health {
     /// The system's own figures, most important first.
     pub indicators: &'static [Indicator],
     pub quorum: Option<Quorum>,
-    /// Returns a sentence that says why a running node gets no work, if the system knows.
+    /// The events that show how the system responds to a fault, besides its milestones.
+    pub responses: &'static [&'static str],
+    /// Returns a sentence that says why a running node gets hardly any work, if the system knows.
     pub why_idle: fn(&Scope, NodeId) -> Option<String>,
 }
 
 impl Health {
-    pub const NONE: Health = Health { workloads: &[], indicators: &[], quorum: None, why_idle: |_, _| None };
+    pub const NONE: Health =
+        Health { workloads: &[], indicators: &[], quorum: None, responses: &[], why_idle: |_, _| None };
 }
 
 /// The requests of one kind of client. The names are those of its metrics or events.
@@ -118,6 +121,16 @@ pub(crate) struct Condition {
 }
 
 impl Condition {
+    /// Names one node, or counts several: a phone has no room for more.
+    pub fn of_nodes(names: &[&str], problem: Option<&'static str>) -> Condition {
+        let text = match names {
+            [] => tr!("none"),
+            [name] => (*name).to_owned(),
+            _ => tr!("{} nodes", names.len()),
+        };
+        Condition { text, problem }
+    }
+
     /// Names the running nodes of a kind that have a star. Each group needs exactly one.
     pub fn of_leader(scope: &Scope, kind: &str, [missing, several]: [&'static str; 2]) -> Condition {
         let mut names = Vec::new();
@@ -136,7 +149,7 @@ impl Condition {
                 _ => {}
             }
         }
-        Condition { text: if names.is_empty() { tr!("none") } else { names.join(", ") }, problem }
+        Condition::of_nodes(&names, problem)
     }
 }
 

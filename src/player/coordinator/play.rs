@@ -25,7 +25,7 @@ const STEADY_AFTER_EXCHANGE: f64 = 6.0;
 
 /// Returns the speed where nothing is followed. A scenario's own speed is meant for reading single messages.
 fn steady_speed(document: &Document) -> f64 {
-    (2.0 * document.speed).min(document.speed.max(1.0))
+    (2.0 * document.speed).clamp(0.5, document.speed.max(1.0))
 }
 
 /// Returns the settings that turn off a lesson's scheduled faults. Events at the very start build the system, and stay.

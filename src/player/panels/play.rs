@@ -1,6 +1,6 @@
 //! The panels of Play: the health strip, the answer to the latest action, and the slider.
 
-use crate::analysis::live::{Consequence, Figure, Topic};
+use crate::analysis::live::{Consequence, Figure, Progress, Topic};
 use crate::model::find_kind;
 use crate::model::state::{format_duration, format_number, format_percent};
 use crate::player::Player;
@@ -111,20 +111,21 @@ pub fn answer(player: &Player) -> Option<AnswerModel> {
     let (timeline, answer) = (player.timeline(), player.play().answer()?);
     let (actions, effect) = (timeline.actions().get(answer.gesture.clone())?, &answer.effect);
     let mut explanations = explain(effect, actions.first()?, timeline);
-    // No effect is not the same as healthy.
-    if effect.consequences.is_empty() && effect.measured >= Micros::secs(1) && !player.is_following() {
+    // Neither the lack of an effect nor an improvement means that all is well.
+    let sounds_well = effect.consequences.is_empty() || effect.is_remedy;
+    if sounds_well && effect.progress != Progress::Early && !player.is_following() {
         explanations.splice(0..0, alarm(player).map(|figure| tr!("The system is not healthy ({figure}).")));
     }
     let has_failures = effect.consequences.iter().any(|consequence| match consequence {
         Consequence::Failures { failed: [own, other], .. } => own > other,
         _ => false,
     });
-    let label = if has_failures { "Watch one fail" } else { "Watch one wait" };
+    let label = if has_failures { "Watch one fail" } else { "Watch a slow one" };
     Some(AnswerModel {
         gesture: describe_gesture(actions, effect, timeline),
         change: describe_change(effect),
         explanations,
-        is_ongoing: effect.progress == Default::default(),
+        is_ongoing: matches!(effect.progress, Progress::Early | Progress::Ongoing),
         example: effect
             .example
             .map(|request| (label, Action::Story(StoryAction::FollowRecord(request.record, request.at)))),

@@ -29,7 +29,7 @@ pub fn describe_gesture(actions: &[TimedAction], effect: &Effect, timeline: &Tim
         SimAction::Remove { node } => tr!("You removed {node}."),
         SimAction::Slow { node, factor: 1.0 } => tr!("You restored the speed of {node}."),
         SimAction::Slow { node, factor: factor @ 1.0.. } => {
-            tr!("You made {node} {} times slower.", PlainNumber(*factor))
+            tr!("You slowed {node} by a factor of {}.", PlainNumber(*factor))
         }
         SimAction::Isolate { node } => tr!("You cut {node} off."),
         SimAction::Rejoin { node } => tr!("You reconnected {node}."),
@@ -53,8 +53,13 @@ pub fn describe_gesture(actions: &[TimedAction], effect: &Effect, timeline: &Tim
 pub fn describe_change(effect: &Effect) -> String {
     let mut clauses = effect.consequences.iter().take(MAX_CLAUSES).map(|consequence| clause(consequence, effect));
     let Some(first) = clauses.next() else {
+        if let Some(tendency) = &effect.tendency {
+            let (time, change) = (format_duration(effect.measured), clause(tendency, effect));
+            return tr!("In {time}, {change}, which could still be chance.");
+        }
         return match effect.progress {
             _ if effect.measured == Micros::ZERO => String::new(),
+            Progress::Early => tr!("It is too early to tell what that did."),
             Progress::Ongoing => tr!("No clear effect so far."),
             Progress::Settled | Progress::Recovered | Progress::Ended(_) => {
                 tr!("It had no clear effect in {}.", format_duration(effect.measured))
@@ -66,7 +71,7 @@ pub fn describe_change(effect: &Effect) -> String {
         None => first,
     };
     match effect.progress {
-        Progress::Ongoing => tr!("So far, {change}."),
+        Progress::Early | Progress::Ongoing => tr!("So far, {change}."),
         Progress::Settled => tr!("In the {} since, {change}.", format_duration(effect.measured)),
         Progress::Recovered => tr!("{}. The system has recovered.", capitalize(&change)),
         Progress::Ended(after) => tr!("In the first {}, {change}.", format_duration(after)),
@@ -102,8 +107,8 @@ fn clause(consequence: &Consequence, effect: &Effect) -> String {
         Consequence::Stuck { waiting: [waiting, other], threshold } => {
             let stuck = tr_count!(
                 waiting,
-                "{} {noun} is still waiting after {time}",
-                "{} {noun} are still waiting after {time}",
+                "{} {noun} has waited longer than {time}",
+                "{} {noun} have waited longer than {time}",
                 noun = if waiting == 1 { request } else { requests },
                 time = format_duration(threshold)
             );
@@ -156,23 +161,45 @@ pub fn explain(effect: &Effect, acted: &TimedAction, timeline: &Timeline) -> Vec
             Mechanism::Quorum { members, needed, .. } => {
                 tr!("A quorum is {needed} of {members} nodes, and fewer are up and connected.")
             }
-            Mechanism::Share(0.0) => {
-                let reason = effect.node.and_then(|id| why_idle(&state_view::scope(timeline, None), id));
-                tr!("No work has reached {node}.") + &reason.map(|reason| format!(" {reason}")).unwrap_or_default()
+            Mechanism::Share { share, is_avoided } => {
+                let work = match share {
+                    0.0 => tr!("No work has reached {node}."),
+                    _ => tr!("{node} has done {} of its group's work.", format_percent((share as f32).max(0.01))),
+                };
+                let avoided = effect.node.filter(|_| is_avoided);
+                match avoided.and_then(|id| why_idle(&state_view::scope(timeline, None), id)) {
+                    Some(reason) => format!("{work} {reason}"),
+                    None => work,
+                }
             }
             Mechanism::Requests([0, other]) => tr!("It would have started {}.", counted(other, effect)),
             Mechanism::Requests([own, 0]) => tr!("It has started {}.", counted(own, effect)),
-            Mechanism::Share(share) => {
-                tr!("{node} has done {} of its group's work.", format_percent((share as f32).max(0.01)))
-            }
             Mechanism::Requests([own, other]) => tr!("It has started {} instead of {other}.", counted(own, effect)),
             Mechanism::Idle => tr!("It would have been idle anyway."),
             Mechanism::Role(about) => tr!("Its role: {about}"),
             Mechanism::TakenOver => tr!("The rest of its group took over its work."),
-            Mechanism::Lost(count) => tr_count!(count, "{} message to it was lost.", "{} messages to it were lost."),
+            Mechanism::Lost(count) => {
+                tr_count!(count, "{} message to {node} was lost.", "{} messages to {node} were lost.", node = node)
+            }
+            Mechanism::RetryStorm(count) => tr!("{count} retries have added to the load since."),
+            Mechanism::Leftovers => tr!("Some {requests} from before are still waiting.", requests = effect.noun[1]),
             Mechanism::Retries(count) => tr_count!(count, "It caused {} retry.", "It caused {} retries."),
         });
     }
+    if sentences.is_empty() && effect.consequences.iter().take(MAX_CLAUSES).chain(&effect.tendency).any(is_pair) {
+        sentences.push(tr!("The second figure is from the same run without your action."));
+    }
     sentences.truncate(MAX_EXPLANATIONS);
     sentences
+}
+
+/// Returns whether a consequence is worded as one figure instead of another.
+fn is_pair(consequence: &Consequence) -> bool {
+    match *consequence {
+        Consequence::Failures { failed: [own, other], .. } | Consequence::Stuck { waiting: [own, other], .. } => {
+            own > other && other > 0
+        }
+        Consequence::Level { .. } | Consequence::Latency { .. } | Consequence::Successes(_) => true,
+        _ => false,
+    }
 }

@@ -7,5 +7,6 @@ pub(super) const HEALTH: Health = Health {
         Indicator::new("host", "segments delivered per second", Signal::Progress(&["delivered"])),
         Indicator::new("router", "undeliverable packets per second", Signal::Errors(&["no way", "ttl expired"])),
     ],
+    responses: &["routed"],
     ..Health::NONE
 };

@@ -26,7 +26,7 @@ fn why_idle(scope: &Scope, server: NodeId) -> Option<String> {
             return Some(tr!("{name} has ejected it, and tries it again only after a while."));
         }
         if chooser.in_flight(server) > 0 {
-            return Some(tr!("It looks busy, because {name} still waits for the requests that were lost there."));
+            return Some(tr!("{name} avoids it, because requests that it sent there have had no answer."));
         }
     }
     None

@@ -1,6 +1,8 @@
 //! The system's health: transactions that commit, abort or wait.
 
-use crate::model::state::{Health, Workload};
+use crate::model::state::{Condition, Health, Indicator, Scope, Signal, Workload};
+
+use super::participant::TxParticipant;
 
 pub(super) const HEALTH: Health = Health {
     workloads: &[Workload {
@@ -12,5 +14,21 @@ pub(super) const HEALTH: Health = Health {
         // A transaction aborts whenever it finds an account locked.
         min_success: 0.3,
     }],
+    indicators: &[Indicator::new(
+        "tx-participant",
+        "blocked participants",
+        Signal::Condition(blocked, "no participant was blocked any more"),
+    )],
     ..Health::NONE
 };
+
+/// Names the participants that are in doubt: they have voted yes, and the decision is overdue.
+fn blocked(scope: &Scope) -> Condition {
+    let mut names = Vec::new();
+    for participant in scope.all::<TxParticipant>() {
+        if participant.state.is_some_and(|state| state.protocol.in_doubt().next().is_some()) {
+            names.push(scope.name(participant.id));
+        }
+    }
+    Condition::of_nodes(&names, (!names.is_empty()).then_some("a participant was blocked with its locks held"))
+}

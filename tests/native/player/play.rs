@@ -111,11 +111,7 @@ fn a_restarted_server_that_gets_no_work_says_why() {
     wait(&mut player, Micros::secs(8));
     player.dispatch(Action::Act(SimAction::Restart { node: "server-1".to_owned() }));
     wait(&mut player, Micros::secs(8));
-    assert!(
-        text(&player).contains("No work has reached server-1. It looks busy, because balancer"),
-        "{}",
-        text(&player)
-    );
+    assert!(text(&player).contains("No work has reached server-1. balancer avoids it, because"), "{}", text(&player));
 }
 
 #[test]
@@ -148,6 +144,7 @@ fn followers_can_be_lost_until_there_is_no_quorum() {
     let text = text(&player);
     assert!(text.starts_with(&format!("You killed {} and {}.", followers[1], followers[2])), "{text}");
     assert!(text.contains("no operation has succeeded") && text.contains("fewer are up"), "{text}");
+    assert!(!strip(&player).iter().any(|figure| figure.ends_with("100%")), "{:?}", strip(&player));
     player.dispatch(Action::Undo);
     assert_eq!(player.timeline().applied_count(), 1, "one answer is one undo step");
 }
@@ -162,6 +159,27 @@ fn an_action_on_a_dead_system_is_not_blamed_for_the_outage() {
     let expected =
         "You killed server-1. It had no clear effect in 7 s. The system is not healthy (requests that succeed: 0%).";
     assert!(text(&player).starts_with(expected), "{}", text(&player));
+}
+
+#[test]
+fn a_repair_that_is_not_enough_says_so() {
+    let mut player = play("overload", 12);
+    let world = &player.timeline().run().world;
+    let server = world.nodes().find(|(_, node)| node.kind == "server").unwrap().1.name.to_string();
+    player.dispatch(kill(&server));
+    wait(&mut player, Micros::secs(8));
+    player.dispatch(Action::Act(SimAction::Restart { node: server }));
+    wait(&mut player, Micros::secs(12));
+    let text = text(&player);
+    assert!(text.contains("The system is not healthy") && text.contains("retries have added to the load"), "{text}");
+}
+
+#[test]
+fn no_verdict_comes_before_an_action_has_had_time() {
+    let mut player = play("balancing", 10);
+    player.dispatch(add_buttons(&player).remove(0).action);
+    wait(&mut player, Micros::ms(400));
+    assert_eq!(text(&player), "You added server-6. It is too early to tell what that did.");
 }
 
 #[test]
@@ -272,8 +290,7 @@ fn play_keeps_the_run_of_a_step_and_lesson_returns_to_it() {
 
 #[test]
 fn an_action_before_the_setup_of_a_step_gets_an_answer() {
-    let steps = crate::shared::sim::scenario("raft").guided_steps().len();
-    let mut players = (1..=steps).map(|step| open_step("raft", step));
+    let mut players = (1..=5).map(|step| open_step("raft", step));
     let mut player = players.find(|player| !player.timeline().actions().is_empty()).expect("a step with a setup");
     player.dispatch(Action::Guide(GuideAction::Play));
     player.dispatch(Action::Pause);

@@ -200,7 +200,7 @@ pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
     expect("succeed again", &|_| with.successes().last() > without.successes().last());
     expect("slowest _ took @ instead of @", &|shown| are_about(shown, both(&|side| side.latency(1.0))));
     expect("typical _ took @ instead of @", &|shown| are_about(shown, both(&|side| side.latency(0.5))));
-    expect("# _ _ still waiting after @", &|shown| {
+    expect("# _ _ waited longer than @", &|shown| {
         shown[0] == with.waiting(shown[1] * 0.97) || shown[0] == with.waiting(shown[1])
     });
     expect("per second averaged # instead of #", &|shown| {
@@ -215,8 +215,10 @@ pub fn check(player: &Player, text: &str) -> Vec<Result<(), String>> {
         with.count(|record| is_event(record) && is_about(shown[0], since(record.at))) > 0.0
     });
     expect("a property was violated", &|_| with.run.violations().len() > without.run.violations().len());
-    expect("# _ to it _ lost", &|shown| shown[0] == lost);
+    expect("# _ to _ _ lost", &|shown| shown[0] == lost);
     expect("It caused #", &|shown| shown[0] == with.samples("retries") - without.samples("retries"));
+    expect("# retries have added", &|shown| shown[0] == with.samples("retries"));
+    expect("from before are still waiting", &|_| with.waiting(since(now)) > 0.0);
     expect("No work has reached", &|_| own_work == 0.0);
     expect("has done # of its", &|shown| (100.0 * own_work / group_work - shown[0]).abs() <= 1.0);
     let started = both(&|side| side.count(|record| Some(record.node) == target && is_start(record)));
