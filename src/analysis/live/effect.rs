@@ -193,7 +193,14 @@ impl EffectStudy {
         effect.response = response(sides);
         let totals = sides.map(total);
         if effect.consequences.is_empty() {
-            effect.tendency = tendency(&totals);
+            let [own, other] = self.started(&totals);
+            match tendency(&totals) {
+                // A client that sends more or less is reason enough.
+                Some(found @ Consequence::Successes([a, b])) if a.cmp(&b) == own.cmp(&other) => {
+                    effect.consequences.push(found);
+                }
+                found => effect.tendency = found,
+            }
         }
         effect.is_remedy = self.is_repair() || matches!(self.action(), SimAction::Add { .. });
         effect.mechanisms.extend(self.quorum(&timeline.run().world));
@@ -246,13 +253,19 @@ impl EffectStudy {
         Some(Mechanism::Quorum { connected, members: members.len(), needed: (quorum.size)(members.len()) })
     }
 
-    fn mechanisms(&self, [with, without]: &[Sample; 2], world: &World, is_unaffected: bool) -> Vec<Mechanism> {
+    /// Returns the number of requests that the watched node has started in each run.
+    fn started(&self, [with, without]: &[Sample; 2]) -> [u64; 2] {
+        // Without the action, another node may get the ID of the one that it adds.
+        let is_added = matches!(self.action(), SimAction::Add { .. });
+        [with.watched.started, if is_added { 0 } else { without.watched.started }]
+    }
+
+    fn mechanisms(&self, totals: &[Sample; 2], world: &World, is_unaffected: bool) -> Vec<Mechanism> {
+        let [with, without] = totals;
         let mut found = Vec::new();
         let (own, other) = (&with.watched, &without.watched);
-        let is_added = matches!(self.action(), SimAction::Add { .. });
         let is_fault = self.action().repair(world).is_some() || matches!(self.action(), SimAction::Remove { .. });
-        // Without the action, another node may get the ID of the one that it adds.
-        let started = [own.started, if is_added { 0 } else { other.started }];
+        let started = self.started(totals);
         // A node that only forwards messages serves none.
         let [handled, by_others] = if own.served == [0, 0] { own.received } else { own.served };
         let missed = other.served[0].saturating_sub(own.served[0]);

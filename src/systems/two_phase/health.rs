@@ -17,7 +17,7 @@ pub(super) const HEALTH: Health = Health {
     indicators: &[Indicator::new(
         "tx-participant",
         "blocked participants",
-        Signal::Condition(blocked, "no participant was blocked any more"),
+        Signal::Condition(blocked, "all participants were unblocked"),
     )],
     ..Health::NONE
 };

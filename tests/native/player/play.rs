@@ -163,15 +163,22 @@ fn an_action_on_a_dead_system_is_not_blamed_for_the_outage() {
 
 #[test]
 fn a_repair_that_is_not_enough_says_so() {
-    let mut player = play("overload", 12);
-    let world = &player.timeline().run().world;
-    let server = world.nodes().find(|(_, node)| node.kind == "server").unwrap().1.name.to_string();
-    player.dispatch(kill(&server));
+    let mut player = play("outage-facebook", 12);
+    player.dispatch(kill("cache-1"));
     wait(&mut player, Micros::secs(8));
-    player.dispatch(Action::Act(SimAction::Restart { node: server }));
-    wait(&mut player, Micros::secs(12));
+    player.dispatch(Action::Act(SimAction::Restart { node: "cache-1".to_owned() }));
+    wait(&mut player, Micros::secs(8));
     let text = text(&player);
     assert!(text.contains("The system is not healthy") && text.contains("retries have added to the load"), "{text}");
+}
+
+#[test]
+fn the_requests_of_a_lost_client_are_not_put_down_to_chance() {
+    let mut player = play("paxos", 12);
+    player.dispatch(kill("client-1"));
+    wait(&mut player, Micros::secs(8));
+    let text = text(&player);
+    assert!(text.contains("operations succeeded instead of") && !text.contains("chance"), "{text}");
 }
 
 #[test]
