@@ -219,7 +219,7 @@ fn rate(samples: &[Sample], instruments: &Instruments, count: &dyn Fn(&Sample) -
 fn read_progress(samples: &[Sample], instruments: &Instruments, count: &dyn Fn(&Sample) -> u64) -> Value {
     let active = samples.iter().rposition(|sample| count(sample) > 0).map_or(0, |index| index + 1);
     let events = samples[..active].iter().filter(|sample| count(sample) > 0).count();
-    let limit = if events == 0 { 2 * WINDOW } else { (SILENT_GAPS * active / events).min(4 * WINDOW) };
+    let limit = (SILENT_GAPS * active).checked_div(events).map_or(2 * WINDOW, |gaps| gaps.min(4 * WINDOW));
     if samples.len() - active >= limit.max(Instruments::PER_UNIT) {
         return Value { number: Some(0.0), is_bad: true, ..Value::default() };
     }

@@ -59,7 +59,7 @@ pub fn describe_change(effect: &Effect) -> String {
         }
         return match effect.progress {
             _ if effect.measured == Micros::ZERO => String::new(),
-            Progress::Early => tr!("It is too early to tell what that did."),
+            Progress::Early => tr!("It is too early to see an effect."),
             Progress::Ongoing => tr!("No clear effect so far."),
             Progress::Settled | Progress::Recovered | Progress::Ended(_) => {
                 tr!("It had no clear effect in {}.", format_duration(effect.measured))

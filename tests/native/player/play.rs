@@ -186,7 +186,7 @@ fn no_verdict_comes_before_an_action_has_had_time() {
     let mut player = play("balancing", 10);
     player.dispatch(add_buttons(&player).remove(0).action);
     wait(&mut player, Micros::ms(400));
-    assert_eq!(text(&player), "You added server-6. It is too early to tell what that did.");
+    assert_eq!(text(&player), "You added server-6. It is too early to see an effect.");
 }
 
 #[test]

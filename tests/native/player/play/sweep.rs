@@ -86,9 +86,13 @@ fn every_figure_of_an_answer_is_true() {
 fn templates_and_imported_architectures_have_health_and_answers() {
     let flowchart = "flowchart LR\n  users((Users)) --> lb[Load balancer] --> api[API x3] --> db[(Postgres)]";
     let mut players = vec![Player::from_text(flowchart).unwrap()];
-    for name in ["balanced", "queued", "replicated", "ring"] {
-        let path = format!("{}/static/templates/{name}.toml", env!("CARGO_MANIFEST_DIR"));
-        players.push(Player::new(parse_document(&std::fs::read_to_string(path).unwrap()).into()).unwrap());
+    for template in [
+        include_str!("../../../../static/templates/balanced.toml"),
+        include_str!("../../../../static/templates/queued.toml"),
+        include_str!("../../../../static/templates/replicated.toml"),
+        include_str!("../../../../static/templates/ring.toml"),
+    ] {
+        players.push(Player::new(parse_document(template).into()).unwrap());
     }
     for mut player in players {
         player.dispatch(Action::Resize(1280.0, 470.0));
