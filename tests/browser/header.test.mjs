@@ -22,7 +22,7 @@ for (const [name, link] of [["holds", "#1~scaling.at~2s.end"], ["is broken", "#1
   test(`the title and the verdict can be read at every width: it ${name}`, async (t) => {
     const page = await stage.open(t, link);
     await page.locator(name === "holds" ? "#verdict.well" : "#verdict.broken").waitFor();
-    for (const width of [320, 360, 390, 768, 1024, 1440]) {
+    for (const width of [320, 360, 390, 430, 490, 768, 1024, 1440]) {
       await page.setViewportSize({ width, height: 800 });
       await page.waitForFunction((width) => innerWidth === width, width);
       const { title, cut } = await legible(page);

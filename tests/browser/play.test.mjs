@@ -153,6 +153,9 @@ for (const [width, height] of [[360, 620], [680, 480]]) {
     await button(frame, "Kill").click();
     await componentIs(frame, "server-2", "crashed");
     await answer(frame, /to server-2 (was|were) lost/);
+    await frame.locator("#watch").waitFor();
+    const undo = await frame.locator("#undo").boundingBox();
+    assert(undo.x + undo.width <= width, "Undo fits beside the other button");
     await button(frame, "Add server").click();
     await answer(frame, "You added server-6.");
     assert.deepEqual(await sticksOut(frame), []);
