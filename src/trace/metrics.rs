@@ -164,7 +164,7 @@ impl Accumulator {
 type Distribution = Option<Rc<[(u64, u32)]>>;
 
 /// Returns the nearest-rank quantile of the combined distributions, or 0 if they are empty.
-fn quantile(distributions: &[&[(u64, u32)]], q: f64) -> u64 {
+pub(crate) fn quantile(distributions: &[&[(u64, u32)]], q: f64) -> u64 {
     let mut buckets = distributions.concat();
     buckets.compact_sort();
     let count: u64 = buckets.iter().map(|(_, count)| u64::from(*count)).sum();

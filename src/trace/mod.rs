@@ -17,7 +17,7 @@ pub mod spans;
 pub(crate) use describe::describe_field;
 pub use describe::{KIND_NAMES, describe_record, is_notable, is_retry_timer, is_routine, kind_name};
 pub use log::{LOG_CAPACITY, Log};
-pub(crate) use metrics::Accumulator;
+pub(crate) use metrics::{Accumulator, quantile};
 pub use metrics::{LEVELS, MAX_PERCENTILE_WINDOW, MAX_WINDOWS, Metrics, Stat, Summary, WINDOW};
 pub(crate) use reads::READ_METRICS;
 pub use reads::{Freshness, StalenessTracker};

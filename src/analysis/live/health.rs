@@ -7,7 +7,7 @@ use crate::sim::{NodeId, Status, Time};
 use crate::timeline::Timeline;
 
 use super::instruments::Instruments;
-use super::sample::{Sample, count_within, last, merge, quantile, total};
+use super::sample::{Sample, count_within, last, quantile, total};
 use super::track::Track;
 
 /// The length of a figure's history, and the time before it in which open requests are noted, in units.
@@ -204,7 +204,6 @@ fn read_requests(samples: &[Sample], instruments: &Instruments, has_stopped: boo
     };
 
     window.latencies.extend(window.waits.iter().filter(|(wait, _)| stuck.contains(wait) || is_blocked));
-    merge(&mut window.latencies);
     let tail = quantile(&window.latencies, TAIL_QUANTILE);
     let is_stuck = tail.is_some_and(|tail| tail >= stuck.start);
     let number = tail.map(|tail| tail as f64);

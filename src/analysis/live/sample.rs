@@ -93,16 +93,9 @@ pub(super) fn count_within(durations: &Durations, range: std::ops::Range<u64>) -
     durations.iter().filter(|(value, _)| range.contains(value)).map(|(_, count)| u64::from(*count)).sum()
 }
 
-/// Returns a quantile of merged durations by nearest rank.
+/// Returns a quantile by nearest rank, unless there are no durations.
 pub(super) fn quantile(durations: &Durations, quantile: f64) -> Option<u64> {
-    let mut rank = quantile * count_within(durations, 0..u64::MAX) as f64;
-    for (value, count) in durations {
-        rank -= f64::from(*count);
-        if rank <= 0.0 {
-            return Some(*value);
-        }
-    }
-    None
+    (!durations.is_empty()).then(|| crate::trace::quantile(&[durations], quantile))
 }
 
 /// Adds up consecutive samples. The result has no events, and what describes a moment is that of the last one.

@@ -166,10 +166,13 @@ pub fn explain(effect: &Effect, acted: &TimedAction, timeline: &Timeline) -> Vec
                     0.0 => tr!("No work has reached {node}."),
                     _ => tr!("{node} has done {} of its group's work.", format_percent((share as f32).max(0.01))),
                 };
-                let avoided = effect.node.filter(|_| is_avoided);
-                match avoided.and_then(|id| why_idle(&state_view::scope(timeline, None), id)) {
-                    Some(reason) => format!("{work} {reason}"),
-                    None => work,
+                if is_avoided
+                    && let Some(id) = effect.node
+                    && let Some(reason) = why_idle(&state_view::scope(timeline, None), id)
+                {
+                    format!("{work} {reason}")
+                } else {
+                    work
                 }
             }
             Mechanism::Requests([0, other]) => tr!("It would have started {}.", counted(other, effect)),

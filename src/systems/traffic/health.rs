@@ -20,12 +20,12 @@ pub(super) const HEALTH: Health = Health {
 
 fn why_idle(scope: &Scope, server: NodeId) -> Option<String> {
     for balancer in scope.all::<LoadBalancer>() {
-        let Some(chooser) = balancer.state.map(|state| &state.calls.chooser) else { continue };
+        let Some(state) = balancer.state else { continue };
         let name = scope.name(balancer.id);
-        if chooser.breaker_state(server).is_some() {
+        if state.has_ejected(server) {
             return Some(tr!("{name} has ejected it, and tries it again only after a while."));
         }
-        if chooser.in_flight(server) > 0 {
+        if state.calls.chooser.in_flight(server) > 0 {
             return Some(tr!("{name} avoids it, because requests that it sent there have had no answer."));
         }
     }

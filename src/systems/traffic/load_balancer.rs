@@ -84,6 +84,10 @@ fn call_policy(config: &LoadBalancerConfig) -> CallPolicy<'_> {
 }
 
 impl LoadBalancer {
+    pub(super) fn has_ejected(&self, server: NodeId) -> bool {
+        self.calls.chooser.breaker_state(server).is_some()
+    }
+
     /// Refreshes the set of backends. Under a hashing policy, also records the fraction of keys that move and, on a
     /// ring, each server's share, both in parts per billion.
     fn refresh_backends(&mut self, cx: &mut Context<Self>) {

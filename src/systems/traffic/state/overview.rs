@@ -1,7 +1,6 @@
 //! Every part of a service as a card: how the clients' requests end, and how busy the other nodes are.
 
-use crate::model::state::{Card, Hue, Instance, Scope};
-use crate::sim::NodeId;
+use crate::model::state::{Card, Hue, Scope};
 
 use super::super::cache::Cache;
 use super::super::database::Database;
@@ -15,7 +14,7 @@ pub fn cards(scope: &Scope) -> Vec<Card> {
     let mut cards = outcomes(scope);
     for server in scope.all::<Server>() {
         let mut card = busy_card(server.node);
-        if balancers.iter().any(|balancer| has_ejected(balancer, server.id)) {
+        if balancers.iter().filter_map(|balancer| balancer.state).any(|balancer| balancer.has_ejected(server.id)) {
             card = card.note(tr!("ejected"), Hue::Caution);
         }
         cards.push(card);
@@ -33,8 +32,4 @@ pub fn cards(scope: &Scope) -> Vec<Card> {
         }
     }
     cards
-}
-
-fn has_ejected(balancer: &Instance<LoadBalancer>, server: NodeId) -> bool {
-    balancer.state.is_some_and(|state| state.calls.chooser.breaker_state(server).is_some())
 }

@@ -47,7 +47,10 @@ pub fn DirectActions() -> Html {
         }
         Target::Flight(_) => None,
     };
-    let Some(target) = player.view().selected.filter(|_| overlay.current().is_none()) else { return Html::default() };
+    if overlay.current().is_some() {
+        return Html::default();
+    }
+    let Some(target) = player.view().selected else { return Html::default() };
     let Some((at, half_width, name)) = place(target) else { return Html::default() };
     let is_left = at.x + half_width + ACTIONS_WIDTH > player.view().width && at.x > player.view().width / 2.0;
     let edge = Point::new(if is_left { at.x - half_width } else { at.x + half_width }, at.y);
