@@ -250,7 +250,7 @@ impl EffectStudy {
             let reaches = |other: &&&crate::model::Node| own.link(other.id).is_some_and(|link| !link.cut);
             connected = connected.max(1 + running.iter().filter(reaches).count());
         }
-        Some(Mechanism::Quorum { connected, members: members.len(), needed: (quorum.size)(members.len()) })
+        Some(Mechanism::Quorum { connected, members: members.len(), needed: (quorum.size)(node, members.len())? })
     }
 
     /// Returns the number of requests that the watched node has started in each run.

@@ -1,5 +1,6 @@
 //! How a system's health is read. A system declares the signals, and `analysis` measures and compares them.
 
+use crate::model::Node;
 use crate::sim::{Micros, NodeId, Status, fixed};
 
 use super::{Scope, format_duration};
@@ -55,14 +56,8 @@ impl Workload {
 /// A kind whose group works only while enough of its members can reach each other.
 pub(crate) struct Quorum {
     pub kind: &'static str,
-    /// Returns that number for a group of this size.
-    pub size: fn(usize) -> usize,
-}
-
-impl Quorum {
-    pub const fn majority(kind: &'static str) -> Option<Quorum> {
-        Some(Quorum { kind, size: |members| members / 2 + 1 })
-    }
+    /// Returns the number that a node's protocol uses in a group of this size.
+    pub size: fn(&Node, usize) -> Option<usize>,
 }
 
 pub(crate) struct Indicator {

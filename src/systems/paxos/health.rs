@@ -2,4 +2,12 @@
 
 use crate::model::state::{Health, Quorum};
 
-pub(super) const HEALTH: Health = Health { quorum: Quorum::majority("paxos-node"), ..Health::NONE };
+use super::node::{PaxosNode, protocol_config};
+
+pub(super) const HEALTH: Health = Health {
+    quorum: Some(Quorum {
+        kind: "paxos-node",
+        size: |node, members| Some(protocol_config(node.component::<PaxosNode>()?.1).quorum(members)),
+    }),
+    ..Health::NONE
+};

@@ -44,7 +44,7 @@ fn port<'c, 'a>(cx: &'c mut Context<'a, PaxosNode>) -> PortAdapter<'c, 'a, Paxos
     PortAdapter { cx, message: Message::Paxos, timer: |timer| timer, write: |write| write }
 }
 
-fn protocol_config(config: &PaxosNodeConfig) -> PaxosConfig {
+pub(super) fn protocol_config(config: &PaxosNodeConfig) -> PaxosConfig {
     let PaxosNodeConfig { proposes, beat, patience, backoff, timeout, mistake } = *config;
     PaxosConfig { proposes, beat, patience, backoff, timeout, mistake }
 }

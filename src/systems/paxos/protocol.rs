@@ -95,6 +95,12 @@ pub struct PaxosConfig {
     pub mistake: InjectedBug,
 }
 
+impl PaxosConfig {
+    pub(super) fn quorum(&self, acceptors: usize) -> usize {
+        if self.mistake == InjectedBug::Half { acceptors / 2 } else { acceptors / 2 + 1 }
+    }
+}
+
 /// A node's timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
@@ -270,11 +276,7 @@ impl Server {
             && (config.proposes == ProposerMode::Everyone || self.distinguished(port.now(), config) == Some(self.me))
     }
     fn is_majority(&self, count: usize, config: &PaxosConfig) -> bool {
-        if config.mistake == InjectedBug::Half {
-            count * 2 + 1 >= self.acceptors.len()
-        } else {
-            count * 2 > self.acceptors.len()
-        }
+        count >= config.quorum(self.acceptors.len())
     }
     fn emit(&mut self, event: PaxosEvent) {
         self.outputs.push(Output::Told(event));

@@ -44,7 +44,7 @@ fn port<'c, 'a>(cx: &'c mut Context<'a, PbftReplica>) -> PortAdapter<'c, 'a, Pbf
     PortAdapter { cx, message: Message::Pbft, timer: |timer| timer, write: |write| write }
 }
 
-fn protocol_config(config: &PbftReplicaConfig) -> PbftConfig {
+pub(super) fn protocol_config(config: &PbftReplicaConfig) -> PbftConfig {
     let PbftReplicaConfig { f, checkpoint, patience, lies, mistake } = *config;
     PbftConfig { f, checkpoint: u64::from(checkpoint), patience, lies, mistake }
 }

@@ -9,7 +9,10 @@ pub(super) const HEALTH: Health = Health {
         Indicator::leader("raft-node", |scope| Condition::of_leader(scope, "raft-node", LEADER_PROBLEMS)),
         Indicator::new("raft-node", "commits per second", Signal::Counter(commits)),
     ],
-    quorum: Quorum::majority("raft-node"),
+    quorum: Some(Quorum {
+        kind: "raft-node",
+        size: |node, members| Some(node.component::<RaftNode>()?.1.protocol_config().quorum(members)),
+    }),
     ..Health::NONE
 };
 

@@ -66,7 +66,7 @@ crate::config! { /// Settings of a Raft server.
 }
 
 impl RaftNodeConfig {
-    fn protocol_config(&self) -> RaftConfig {
+    pub(super) fn protocol_config(&self) -> RaftConfig {
         RaftConfig {
             election_min: self.election_min,
             election_max: self.election_max,

@@ -127,6 +127,12 @@ pub struct RaftConfig {
     pub mistake: InjectedBug,
 }
 
+impl RaftConfig {
+    pub(super) fn quorum(&self, members: usize) -> usize {
+        if self.mistake == InjectedBug::Half { (members / 2).max(1) } else { members / 2 + 1 }
+    }
+}
+
 /// A server's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
@@ -478,8 +484,7 @@ impl Server {
 
     /// Returns the quorum size of the latest configuration.
     fn majority(&self, config: &RaftConfig) -> usize {
-        let members = self.members().len();
-        if config.mistake == InjectedBug::Half { (members / 2).max(1) } else { members / 2 + 1 }
+        config.quorum(self.members().len())
     }
 
     /// Sends a message once all earlier writes are durable.

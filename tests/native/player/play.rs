@@ -9,7 +9,7 @@ use faultline::player::{
 };
 use faultline::scenario::SimAction;
 use faultline::scene::Target;
-use faultline::sim::{Micros, NodeId, Time};
+use faultline::sim::{Micros, NodeId, Time, Value};
 
 use super::stories::open_step;
 use crate::shared::player::{kill, node};
@@ -147,6 +147,28 @@ fn followers_can_be_lost_until_there_is_no_quorum() {
     assert!(!strip(&player).iter().any(|figure| figure.ends_with("100%")), "{:?}", strip(&player));
     player.dispatch(Action::Undo);
     assert_eq!(player.timeline().applied_count(), 1, "one answer is one undo step");
+}
+
+#[test]
+fn a_quorum_has_the_size_that_the_protocol_uses() {
+    for (name, victim, bug, [normal, weakened]) in [
+        ("raft", "server-1", "half", ["3 of 5", "2 of 5"]),
+        ("paxos", "node-1", "half", ["3 of 5", "2 of 5"]),
+        ("pbft", "replica-2", "quorum-of-2f", ["3 of 4", "2 of 4"]),
+    ] {
+        for (mut player, size) in [(play(name, 5), normal), (with_bug(name, bug), weakened)] {
+            player.dispatch(kill(victim));
+            settle(&mut player);
+            assert!(text(&player).contains(&format!("A quorum is {size} nodes")), "{name}: {}", text(&player));
+        }
+    }
+}
+
+fn with_bug(name: &str, bug: &str) -> Player {
+    let mut player = play(name, 4);
+    player.dispatch(Action::Act(SimAction::Dial { dial: "mistake".to_owned(), value: Value::text(bug) }));
+    wait(&mut player, Micros::secs(1));
+    player
 }
 
 #[test]
