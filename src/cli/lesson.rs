@@ -1,8 +1,11 @@
 //! `faultline lesson`: plays every step of a guided lesson, and checks that it says what happens.
 
+mod attempts;
 mod blind;
+mod contact_sheet;
 mod film;
 mod filmstrip;
+mod legibility;
 mod names;
 mod picture;
 pub(super) mod runs;
@@ -38,7 +41,10 @@ pub struct Args {
     /// The random attempts at each challenge, besides the midpoints, the extremes and the single actions
     #[arg(long, value_name = "N", default_value_t = 40, value_parser = clap::value_parser!(u32).range(0..=10_000))]
     blind: u32,
-    /// Treat advice about length and form as a problem
+    /// Do not check the held pictures on a laptop and a phone
+    #[arg(long)]
+    no_pictures: bool,
+    /// Treat advice about length, form and the picture as a problem
     #[arg(long)]
     strict: bool,
     /// List the nodes, metrics, events, messages, panels and charts that a step can name, instead of checking
@@ -50,6 +56,9 @@ pub struct Args {
     /// Write the frames of each step to sheets in this folder, and list how long each label is shown, instead of checking
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["names", "texts"])]
     filmstrip: Option<PathBuf>,
+    /// Write every result, as a laptop and a phone show it, to sheets in this folder, instead of checking
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["names", "texts", "filmstrip"])]
+    contact_sheet: Option<PathBuf>,
     /// The playback time between the frames of a filmstrip
     #[arg(long, value_name = "TIME", default_value = "250ms", value_parser = input::parse_duration, requires = "filmstrip")]
     every: Micros,
@@ -74,15 +83,19 @@ struct Findings {
     /// Where the step is untrue or cannot be followed.
     problems: Vec<String>,
     advice: Vec<String>,
+    /// Where a picture is hard to read, or has words that the author did not write. It counts like advice.
+    layout: Vec<String>,
 }
 
 impl Findings {
     /// Prints the findings, and returns how many of them fail the check.
     fn print(&self, is_strict: bool, out: &mut Output) -> Result<usize, CliError> {
-        for (label, lines) in [("", &self.notes), ("problem: ", &self.problems), ("advice: ", &self.advice)] {
+        for (label, lines) in
+            [("", &self.notes), ("problem: ", &self.problems), ("advice: ", &self.advice), ("picture: ", &self.layout)]
+        {
             lines.iter().try_for_each(|line| out.line(format_args!("   {label}{line}")))?;
         }
-        Ok(self.problems.len() + if is_strict { self.advice.len() } else { 0 })
+        Ok(self.problems.len() + if is_strict { self.advice.len() + self.layout.len() } else { 0 })
     }
 }
 
@@ -106,20 +119,29 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     if count == 0 {
         return Err(CliError::new(format!("{}: there is no guided lesson; see docs/lessons.md", args.input)));
     }
+    let steps: Vec<usize> = only.map_or_else(|| (0..count).collect(), |index| vec![index]);
     if let Some(folder) = &args.filmstrip {
-        for index in (0..count).filter(|index| only.is_none_or(|only| only == *index)) {
-            filmstrip::write(&document, index, args.size, args.every, folder)?
-                .iter()
-                .try_for_each(|line| out.line(line))?;
+        for index in steps {
+            for line in filmstrip::write(&document, index, args.size, args.every, folder)? {
+                out.line(line)?;
+            }
+        }
+        return Ok(Exit::Success);
+    }
+    if let Some(folder) = &args.contact_sheet {
+        for path in contact_sheet::write(&document, &steps, folder)? {
+            out.line(path)?;
         }
         return Ok(Exit::Success);
     }
     let mut failures = 0;
-    for (index, step) in
-        document.guided_steps().iter().enumerate().filter(|(index, _)| only.is_none_or(|only| only == *index))
-    {
+    for index in steps {
+        let step = &document.guided_steps()[index];
         let mut findings = Findings::default();
         screen::check(&document, index, args.size, &mut findings);
+        if !args.no_pictures {
+            legibility::check(&document, index, &mut findings);
+        }
         runs::check(&document, index, args.runs, &mut findings);
         blind::check(&document, index, args.blind, &mut findings);
         style::check_step(&document, index, &mut findings);

@@ -114,7 +114,12 @@ pub fn player_at(
 ) -> Result<Player, CliError> {
     let mut moment = input.moment.clone();
     moment.cursor = at;
-    let mut player = Player::at_moment(&moment)?;
+    let guided = input.link.as_ref().and_then(|link| Player::at_guided_link(link, &moment));
+    let is_restored = guided.is_some();
+    let mut player = match guided {
+        Some(player) => player,
+        None => Player::at_moment(&moment)?,
+    };
     let theme = match theme {
         ThemeArg::Light => Theme::Light,
         ThemeArg::Dark => Theme::Dark,
@@ -123,7 +128,9 @@ pub fn player_at(
     player.dispatch(Action::Resize(width, height));
     player.dispatch(Action::Theme(theme));
     // A link also carries the selection and the positions of moved nodes.
-    if let Some(decoded) = &input.link {
+    if let Some(decoded) = &input.link
+        && !is_restored
+    {
         player.apply_display_state(&decoded.shown);
         // The pinned run of a comparison has yet to reach the cursor.
         while player.advance_seek() {}

@@ -24,7 +24,7 @@ pub(crate) use health::{
 pub(crate) use history::{History, Observer, Recorded, Sampler};
 pub(crate) use partition::Partition;
 pub(crate) use scope::{Instance, Scope};
-pub(crate) use subject::{Card, CardLine, Subject};
+pub(crate) use subject::{Card, CardLine, Picture, Subject};
 pub(crate) use tracks::{Sample, Source, Tracks};
 pub use widget::{
     Arrow, Bar, Bubble, ChatScreen, Chip, Column, Diagram, Fault, Fill, Grid, Hue, Label, Lane, Lanes, Marker, Plot,
@@ -77,8 +77,8 @@ pub(crate) struct PlotMarks {
     /// Horizontal lines, with their labels.
     pub lines: Vec<(f64, String)>,
     pub peak: Option<(Time, f64)>,
-    /// The moment that the canvas shows, if that is before the plot's end.
-    pub held_at: Option<Time>,
+    /// The numbered events of a result: when each is complete, and whether it is a fault.
+    pub events: Vec<(Time, bool)>,
 }
 
 /// The importance of a panel.

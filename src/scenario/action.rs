@@ -2,6 +2,7 @@
 //! and expands to engine commands.
 
 mod describe;
+mod narrate;
 mod repair;
 mod selector;
 

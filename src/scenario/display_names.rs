@@ -3,7 +3,7 @@
 use crate::sim::{DisplayName, DisplayNames, SettingTitle};
 
 use super::schema::Reader;
-use super::{Document, Group, ProblemKind};
+use super::{Document, Group, LessonStep, ProblemKind};
 
 impl Document {
     pub(super) fn display_names(&self) -> DisplayNames {
@@ -14,8 +14,28 @@ impl Document {
         });
         DisplayNames {
             nodes: self.groups.iter().filter_map(|group| self.display_name_of(group)).collect(),
+            characters: Vec::new(),
             settings: settings.collect(),
         }
+    }
+
+    /// Returns the names while a step is open, if its story has names of its own.
+    pub(super) fn display_names_in(&self, step: &LessonStep) -> Option<DisplayNames> {
+        let story = step.story.as_ref()?;
+        if story.names.is_empty() {
+            return None;
+        }
+        let mut names = self.display_names();
+        for (target, name) in story.names.iter() {
+            match self.groups.iter().find(|group| group.name == *target) {
+                Some(group) => {
+                    let prefix = group.node_prefix().to_owned();
+                    names.nodes.insert(0, DisplayName { prefix, name: name.clone(), is_single: false });
+                }
+                None => names.characters.push((target.clone(), name.clone())),
+            }
+        }
+        Some(names)
     }
 
     /// Returns the title of the parameter that controls a group's setting, which may be in either spelling.

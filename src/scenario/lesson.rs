@@ -13,7 +13,7 @@ use super::schema::{keyword_schema, schema};
 use super::{Condition, Document, Lesson, LessonStep, UnresolvedAction};
 
 pub(crate) use expression::{comparison, conjuncts, evaluate, is_true};
-pub use story::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory, StoryCaption};
+pub use story::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory, StoryArrow, StoryCaption, StoryFrame};
 pub use tool::LessonTool;
 
 /// How long a step waits for a condition that does not occur, in seconds of playback.
@@ -270,6 +270,10 @@ impl LessonStep {
     pub(crate) fn has_tool(&self, tool: LessonTool) -> bool {
         let is_basic = matches!(tool, LessonTool::Kill | LessonTool::Restart | LessonTool::Add);
         is_basic && self.live_challenge().is_none() || self.screen.iter().any(|screen| screen.tools.contains(&tool))
+    }
+
+    pub(crate) fn counts_violations_of(&self, property: &str) -> bool {
+        self.values.values().any(|value| value.violations.iter().any(|name| name == property))
     }
 
     pub(crate) fn parameters(&self) -> &[String] {

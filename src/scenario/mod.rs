@@ -102,4 +102,4 @@ pub use tree::{MAX_NESTING, Tree};
 
 #[doc(hidden)]
 pub use crate::compat::scenario::*;
-pub use lesson::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory, StoryCaption};
+pub use lesson::{FollowRule, HoldRule, ReferenceLine, RequestChoice, StepStory, StoryArrow, StoryCaption, StoryFrame};

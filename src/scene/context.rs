@@ -31,7 +31,7 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
     let draws_all = (0..glyphs.len() as u32).all(|template| view.draws(template) || layout.focus().hides(template));
     let removed_sprite = |id: NodeId| {
         let at = view.to_screen(layout.position(id).filter(|_| draws_all)?);
-        Some(Sprite { at, glyph: Glyph::Worker, family: Family::Work, card: None })
+        Some(Sprite { at, glyph: Glyph::Worker, family: Family::Work, card: None, is_phone: false })
     };
     for (next, node) in world.nodes() {
         while id < next {
@@ -41,7 +41,8 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
         let (glyph, family) = glyphs.get(node.template as usize).copied().unwrap_or((Glyph::Worker, Family::Work));
         let at = layout.position(next).filter(|_| view.draws(node.template));
         let card = layout.card_half_size(node.template);
-        sprites.push(at.map(|at| Sprite { at: view.to_screen(at), glyph, family, card }));
+        let is_phone = layout.card_groups().phones.contains(&node.template);
+        sprites.push(at.map(|at| Sprite { at: view.to_screen(at), glyph, family, card, is_phone }));
         id.0 += 1;
     }
     // Removed nodes with IDs above the last existing node appear only in the layout.
@@ -174,7 +175,7 @@ impl<'a> Scene<'a> {
     pub fn draw_outline(&self, layer: &mut Layer, id: NodeId, gap: f32, pen: Pen) {
         let Some(sprite) = self.sprite(id).filter(|_| self.world.node(id).is_some()) else { return };
         match sprite.card {
-            Some(half) => draw_card(layer, sprite.at, half, gap.min(4.0), None, pen),
+            Some(half) => draw_card(layer, sprite, half, gap.min(4.0), None, pen),
             None => layer.circle(sprite.at, self.radius(sprite) + gap, None, Some(pen)),
         }
     }
@@ -189,14 +190,15 @@ impl<'a> Scene<'a> {
         radius(sprite.glyph) * self.scale
     }
 
-    fn is_card_at(&self, at: Point) -> bool {
+    /// Returns half the size of a card that is near a point.
+    fn card_at(&self, at: Point) -> Option<Point> {
         let near = BoundingBox::around(at, CARD_CLEARANCE * 2.0);
-        self.sprites.iter().flatten().any(|sprite| sprite.card.is_some() && self.body(sprite).overlaps(&near))
+        self.sprites.iter().flatten().find(|sprite| sprite.card.is_some() && self.body(sprite).overlaps(&near))?.card
     }
 
     /// Widens the bend of a link along a unit vector until it passes a card, on the side where the canvas has room.
     fn clear_of_cards(&self, bend: f32, middle: Point, (nx, ny): (f32, f32)) -> f32 {
-        let Some(half) = self.layout.card_size().filter(|_| self.is_card_at(middle)) else { return bend };
+        let Some(half) = self.card_at(middle) else { return bend };
         let needed = (nx.abs() * half.x + ny.abs() * half.y) * 1.1 + CARD_CLEARANCE;
         let wide = bend.abs().max(needed).copysign(bend);
         let has_room = |bend: &f32| self.is_visible(middle.offset(nx, ny, *bend), -4.0);

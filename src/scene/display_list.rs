@@ -120,6 +120,20 @@ pub(crate) struct CardFrame {
     /// The node's fault or queue, with its color.
     pub status: Option<(String, ColorRole)>,
     pub is_down: bool,
+    /// The color of its outline.
+    pub color: ColorRole,
+    /// The number of lines that it shows, and that it holds, for the checks of a lesson.
+    pub lines: (usize, usize),
+}
+
+/// Where a chip that can move between cards was drawn.
+#[derive(Clone, Debug)]
+pub(crate) struct ChipPlace {
+    pub text: String,
+    pub node: NodeId,
+    pub at: Point,
+    /// Where its move began, and when, in seconds of playback.
+    pub origin: Option<(Point, f64)>,
 }
 
 /// The contents of one frame. Reuse the list between frames: it keeps its allocations, and also its ground layer while
@@ -160,6 +174,10 @@ pub struct DisplayList {
     pub(crate) captions: Vec<String>,
     /// The nodes that are drawn as cards, for the caller to fill.
     pub(crate) cards: Vec<CardFrame>,
+    /// The chips that can move. They stay from frame to frame, like the labels.
+    pub(crate) chips: Vec<ChipPlace>,
+    /// The numbers of the events that are marked, for the checks of a lesson.
+    pub(crate) pins: Vec<usize>,
     /// A buffer that is reused between frames.
     pub(super) sprites: Vec<Option<Sprite>>,
 }

@@ -6,7 +6,7 @@ use super::context::Scene;
 use super::display_list::DisplayList;
 use super::geometry::{BoundingBox, Path, Point, clamp};
 use super::glyph::Sprite;
-use super::layer::{Dash, Item, Layer, Pen, Text};
+use super::layer::{Dash, Item, Layer, MIN_TEXT_SIZE, Pen, Text};
 use super::narration::Pin;
 use super::placer::TextPlacer;
 use super::theme::ColorRole;
@@ -19,10 +19,10 @@ pub(super) fn pin_color(is_fault: bool) -> ColorRole {
     if is_fault { ColorRole::WarnText } else { ColorRole::Focus }
 }
 
-pub(super) fn draw_number(layer: &mut Layer, at: Point, radius: f32, number: usize, is_fault: bool) {
+pub(crate) fn draw_number(layer: &mut Layer, at: Point, radius: f32, number: usize, is_fault: bool) {
     layer.circle(at, radius, Some(pin_color(is_fault)), Some(Pen::new(ColorRole::Paper, 1.0)));
-    let digits = Text::label(Point::new(at.x, at.y + radius * 0.44), number.to_string(), ColorRole::Paper);
-    layer.texts.push(Text { size: radius * 1.25, weight: 600, halo: false, ..digits });
+    let digits = Text::label(Point::new(at.x, at.y + MIN_TEXT_SIZE * 0.36), number.to_string(), ColorRole::Paper);
+    layer.texts.push(Text { weight: 600, halo: false, ..digits });
 }
 
 pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
@@ -56,11 +56,15 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
         }
         let Some(at) = draw_pin(scene, placer, list, pin, &taken) else { continue };
         taken.push(at);
+        list.pins.push(pin.number);
         let BoundingBox { min, max } = BoundingBox::around(at, PIN_RADIUS);
         placer.reserve(min, max);
         let direction = pin.to.and_then(|to| scene.path(pin.from, to)).map(|path| path.at(0.5));
-        let label = Text { size: 11.5, weight: 600, ..Text::label(at, pin.label, pin_color(pin.is_fault)) };
-        labels.extend(direction.filter(|_| !pin.label.is_empty()).map(|(_, dx, dy)| (label, (-dy, dx))));
+        let label = Text { weight: 600, ..Text::label(at, pin.label, pin_color(pin.is_fault)) };
+        // The list of events says the same, so a small canvas saves the room.
+        if !pin.label.is_empty() && !scene.view.is_small() {
+            labels.extend(direction.map(|(_, dx, dy)| (label, (-dy, dx))));
+        }
     }
     labels.iter().for_each(|(label, normal)| place_beside(placer, &mut list.over, label, *normal, &taken));
 }
@@ -98,7 +102,7 @@ fn draw_removed(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: N
     );
     layer.cross(sprite.at, radius * 0.35, Pen::new(ColorRole::Muted, 1.5));
     placer.reserve(min, max);
-    let name = Text { size: 11.5, ..Text::label(sprite.at, scene.world.name(id), ColorRole::Muted) };
+    let name = Text::label(sprite.at, scene.world.name(id), ColorRole::Muted);
     let below = Text { at: sprite.at.offset(0.0, radius + 14.0, 1.0), ..name.clone() };
     let _ = placer.place(layer, below) || placer.place_near(layer, radius + 2.0, &name);
     true
@@ -106,7 +110,7 @@ fn draw_removed(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: N
 
 /// Draws a timer that runs down at a node's top right corner, with its name.
 fn draw_wait(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: NodeId, (name, left): (&str, f32)) {
-    const RADIUS: f32 = 8.0;
+    const RADIUS: f32 = 11.0;
     let Some(at) = corner(scene, id, 1.0) else { return };
     layer.circle(at, RADIUS + 2.0, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Warn, 1.25)));
     layer.items.push(Item::Arc { at, radius: RADIUS * 0.6, turn: left, pen: Pen::new(ColorRole::Warn, RADIUS * 0.55) });
@@ -119,6 +123,11 @@ fn corner(scene: &Scene, id: NodeId, side: f32) -> Option<Point> {
     let (w, h) = scene.half_size(sprite);
     let reach = if sprite.card.is_some() { 1.0 } else { 0.95 };
     Some(sprite.at.offset(side * w, -h - 2.0, reach))
+}
+
+fn covers_text(list: &DisplayList, at: Point) -> bool {
+    let pin = BoundingBox::around(at, PIN_RADIUS * 0.7);
+    list.ground.texts.iter().chain(&list.live.texts).any(|text| text.bounds().overlaps(&pin))
 }
 
 /// Draws a pin clear of those that are `taken`, and of texts where it can be. Returns its center.
@@ -136,20 +145,28 @@ fn draw_pin(scene: &Scene, placer: &TextPlacer, list: &mut DisplayList, pin: &Pi
             if pin.is_hop {
                 draw_arrow(&mut list.live, &path, pin_color(pin.is_fault), pin.is_fault);
             }
-            let places = [0.36, 0.62, 0.18, 0.8, 0.49].map(|t| path.at(t).0.offset(-dy, dx, 3.0));
-            let place = places.into_iter().find(hides_nothing).or_else(|| places.into_iter().find(is_free));
+            let mut places = Vec::new();
+            for aside in [3.0, 2.0 * PIN_RADIUS, -2.0 * PIN_RADIUS] {
+                places.extend([0.42, 0.62, 0.24, 0.8, 0.12].map(|t| path.at(t).0.offset(-dy, dx, aside)));
+            }
+            let place = places.iter().copied().find(hides_nothing).or_else(|| places.iter().copied().find(is_free));
             place.unwrap_or(places[0].offset(-dy, dx, 2.0 * PIN_RADIUS))
         }
         None => {
             let first = corner(scene, pin.from, 1.0)?;
             // Further pins go down the right side of a card, because its title is along the top.
-            let has_card = scene.sprite(pin.from)?.card.is_some();
+            let sprite = scene.sprite(pin.from)?;
+            let has_card = sprite.card.is_some();
             let down =
                 (0..if has_card { 4u8 } else { 1 }).map(|step| first.offset(0.0, 2.1, PIN_RADIUS * f32::from(step)));
             let down = down.map(|at| if has_card && at != first { at.offset(1.0, 0.0, PIN_RADIUS * 0.6) } else { at });
             let above = first.offset(0.0, -1.0, if has_card { PIN_RADIUS * 0.6 } else { 0.0 });
             let left = (1..8u8).map(|step| above.offset(-2.1, 0.0, PIN_RADIUS * f32::from(step)));
-            down.chain(left).find(is_free)?
+            let others = [(-1.0, -1.0), (1.0, 1.0), (-1.0, 1.0)]
+                .map(|(dx, dy)| sprite.at.offset(dx * scene.half_size(sprite).0, dy * scene.half_size(sprite).1, 1.0));
+            let places: Vec<Point> = down.chain(left.clone().take(2)).chain(others).chain(left).collect();
+            let is_clear = |at: &&Point| is_free(at) && !covers_text(list, **at);
+            *places.iter().find(is_clear).or_else(|| places.iter().find(|at| is_free(at)))?
         }
     };
     let at = Point::new(clamp(at.x, PIN_RADIUS, scene.view.width - PIN_RADIUS), at.y.max(PIN_RADIUS));

@@ -5,18 +5,22 @@ use crate::model::Node;
 
 use super::geometry::{Point, clamp};
 use super::glyph::{ARC_REACH, STAR_REACH, glyph_for_kind, radius, scale_for_zoom};
+use super::ground::{FRAME_MARGIN, TITLE_HEIGHT};
 use super::labels::{Font, MIN_STATUS_WIDTH};
 use super::layout::{Aspect, Footprint, Layout, LayoutKind};
 use super::view::{Camera, FIT_ZOOM, MIN_ZOOM, View};
 
 /// The distance from the topmost nodes' stars to the baseline of the headings, and the height of a heading.
 pub(super) const HEADING_GAP: f32 = 7.0;
-const HEADING_HEIGHT: f32 = 11.0;
+const HEADING_HEIGHT: f32 = 12.0;
 /// The room that the boxes of a map and their titles take around a node, in pixels.
 const ZONE_MARGIN: f32 = 12.0;
 const REGION_MARGIN: f32 = 26.0;
 /// The room around a card for its marks, in pixels.
 const CARD_MARGIN: f32 = 6.0;
+/// Beside the outermost cards, that room grows by this share of what the canvas is wider than a phone's.
+const SIDE_MARGIN_SHARE: f32 = 0.045;
+const NARROW_WIDTH: f32 = 390.0;
 /// The largest ratio between the scales of the axes for a layout that has a shape to keep, such as a ring.
 const MAX_DISTORTION: f32 = 1.6;
 /// The same on a low canvas.
@@ -115,7 +119,12 @@ pub(super) fn fit(view: &View, layout: &Layout) -> (Camera, Point) {
         x.margins = Margins::default();
         y.margins = Margins::default();
         for (footprint, is_beside) in footprints.iter().zip(&is_beside) {
-            let reach = Reach::of(footprint, glyph, font, *is_beside, view, layout);
+            let mut reach = Reach::of(footprint, glyph, font, *is_beside, view, layout);
+            if !layout.focus().frames.is_empty() {
+                reach.side += FRAME_MARGIN;
+                reach.up += FRAME_MARGIN + TITLE_HEIGHT - CARD_MARGIN;
+                reach.down += FRAME_MARGIN * 0.5;
+            }
             x.include(footprint.at.x, scale.x, reach.side, reach.side);
             y.include(footprint.at.y, scale.y, reach.up, reach.down);
         }
@@ -174,7 +183,8 @@ struct Reach {
 impl Reach {
     fn of(footprint: &Footprint, glyph: f32, font: Font, is_beside: bool, view: &View, layout: &Layout) -> Reach {
         if let Some(half) = footprint.template.and_then(|template| layout.card_half_size(template)) {
-            return Reach { side: half.x + CARD_MARGIN, up: half.y + 2.0 * CARD_MARGIN, down: half.y + CARD_MARGIN };
+            let side = half.x + CARD_MARGIN.max((view.width - NARROW_WIDTH) * SIDE_MARGIN_SHARE);
+            return Reach { side, up: half.y + 2.0 * CARD_MARGIN, down: half.y + CARD_MARGIN };
         }
         let body = (footprint.radius + ARC_REACH) * glyph;
         let name = (footprint.name_width * font.name_size).min(font.max_name_width);

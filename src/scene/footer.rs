@@ -1,187 +1,170 @@
-//! The strip below the nodes: the key, the latest captions, the values of a result, or where a request's time went.
+//! The strip below the nodes: the numbered events of an experiment, or the captions of a request and where its time went.
 
 use super::context::Scene;
 use super::evidence::draw_number;
 use super::geometry::Point;
-use super::layer::{Anchor, Layer, Pen, Text};
-use super::narration::{KeyEntry, Readout};
-use super::text::{bold_factor, shorten, text_width};
+use super::layer::{Anchor, Layer, MIN_TEXT_SIZE, Pen, Text};
+use super::narration::{Footer, KeyEntry};
+use super::text::{shorten, text_width};
 use super::theme::ColorRole;
 
 const MARGIN: f32 = 8.0;
 /// The height of a line, and on a small canvas.
-const LINE: f32 = 21.0;
-const COMPACT_LINE: f32 = 15.0;
-/// A lower canvas has no room for a third line, with the key or a result's last caption.
-const MIN_HEIGHT_WITH_KEY: f32 = 260.0;
-/// The font size, relative to the height of a line, and the size to which a long text may shrink.
-const FONT_SHARE: f32 = 0.7;
-const MIN_SIZE: f32 = 9.5;
+const LINE: f32 = 23.0;
+const COMPACT_LINE: f32 = 17.0;
+/// The font size, relative to the height of a line.
+const FONT_SHARE: f32 = 0.66;
+/// The number of events that have a place, and of lines that a followed request takes.
+const CELLS: usize = 4;
+/// From this width on, the events stand in two columns.
+const TWO_COLUMN_WIDTH: f32 = 780.0;
+/// The widest that the events are spread, and the bar of a request.
+const MAX_LIST_WIDTH: f32 = 900.0;
+const MAX_BAR_WIDTH: f32 = 560.0;
 
 fn line_height((width, height): (f32, f32)) -> f32 {
-    if width < 480.0 || height < 300.0 { COMPACT_LINE } else { LINE }
+    if width < 480.0 || height < 340.0 { COMPACT_LINE } else { LINE }
 }
 
-/// Returns the height of a footer with room for two captions, and for the parts of a request or else a third line.
+fn column_count(width: f32, has_path: bool) -> usize {
+    if width >= TWO_COLUMN_WIDTH && !has_path { 2 } else { 1 }
+}
+
+/// Returns the height of a footer with room for the events, or for two captions and the parts of a request.
 pub(crate) fn footer_height(size: (f32, f32), has_path: bool) -> f32 {
-    let lines = match () {
-        () if has_path => 4.0,
-        () if size.1 < MIN_HEIGHT_WITH_KEY => 2.0,
-        () => 3.0,
-    };
-    line_height(size) * lines + MARGIN * 0.5
+    let rows = CELLS / column_count(size.0, has_path);
+    line_height(size) * rows as f32 + MARGIN * 0.75
 }
 
 fn text(at: Point, text: impl Into<String>, size: f32, color: ColorRole) -> Text {
     Text { size, anchor: Anchor::Start, ..Text::label(Point::new(at.x, at.y + size * 0.35), text, color) }
 }
 
+/// The places of the footer's lines.
+struct Grid {
+    canvas_width: f32,
+    top: f32,
+    line: f32,
+    columns: usize,
+}
+
+impl Grid {
+    /// Returns the height of the middle of a cell. The cells fill one column after the other.
+    fn middle(&self, cell: usize) -> f32 {
+        self.top + self.line * ((cell % (CELLS / self.columns)) as f32 + 0.5)
+    }
+
+    fn font_size(&self) -> f32 {
+        (self.line * FONT_SHARE).max(MIN_TEXT_SIZE + 1.0)
+    }
+}
+
 /// Returns the captions as they are drawn.
 pub(super) fn draw(scene: &Scene, layer: &mut Layer) -> Vec<String> {
-    let (footer, view) = (&scene.narration.footer, scene.view);
-    let line = line_height((view.width, view.height));
-    let (top, size) = (view.height - view.insets.bottom, line * FONT_SHARE);
-    // The middle of each free line. They are taken from the bottom up.
-    let mut rows: Vec<f32> = (0..(footer.height / line) as u8).map(|row| top + line * (f32::from(row) + 0.5)).collect();
-    if !footer.totals.is_empty()
-        && let [.., bar, legend] = rows[..]
-    {
-        draw_path(scene, layer, [bar, legend], size * 0.85);
-        rows.truncate(rows.len() - 2);
+    let footer = &scene.narration.footer;
+    if footer.height == 0.0 {
+        return Vec::new();
     }
-    draw_readouts(layer, &footer.readouts, view.width, &mut rows, size);
-    if let [first, _, _] = rows[..] {
-        draw_key(layer, &footer.key, view.width, first, (size * 0.82).max(MIN_SIZE));
+    let view = scene.view;
+    let has_path = !footer.totals.is_empty();
+    let grid = Grid {
+        canvas_width: view.width,
+        top: view.height - view.insets.bottom,
+        line: line_height((view.width, view.height)),
+        columns: column_count(view.width, has_path),
+    };
+    if !has_path {
+        return draw_events(footer, &grid, layer);
     }
+    draw_path(footer, &grid, layer);
+    draw_latest_captions(footer, &grid, layer)
+}
+
+/// Lists the events that have begun. Each has its final place from the start. The key has the last place until then.
+fn draw_events(footer: &Footer, grid: &Grid, layer: &mut Layer) -> Vec<String> {
+    let indent = grid.line + 3.0;
+    let list_width = (grid.canvas_width - 2.0 * MARGIN).min(MAX_LIST_WIDTH);
+    let cell_width = list_width / grid.columns as f32;
+    let longest = footer.captions.iter().map(|caption| text_width(caption.text, 1.0)).fold(1.0, f32::max);
+    let room = cell_width - indent - if grid.columns > 1 { 2.0 * MARGIN } else { 0.0 };
+    let size = (room / longest).clamp(MIN_TEXT_SIZE, grid.font_size());
+    // A single column is centered as a block.
+    let used_width = if grid.columns == 1 { (indent + longest * size).min(list_width) } else { list_width };
+    let left = |cell: usize| (grid.canvas_width - used_width) * 0.5 + (cell * grid.columns / CELLS) as f32 * cell_width;
     let mut drawn = Vec::new();
-    for (age, (caption, y)) in footer.captions.iter().rev().zip(rows.into_iter().rev()).enumerate() {
-        let (number, caption, is_fault) = *caption;
-        let (indent, width) = (number.map_or(0.0, |_| line + 2.0), view.width - 2.0 * MARGIN);
-        let size = size.min((width - indent) / text_width(caption, 1.0)).max(MIN_SIZE);
-        let caption = shorten(caption, size, width - indent + 1.0);
-        let left = (view.width - indent - text_width(&caption, size)) * 0.5;
-        if let Some(number) = number {
-            draw_number(layer, Point::new(left + line * 0.45, y), line * 0.42, number, is_fault);
-        }
-        let color = match (age, is_fault) {
-            (1.., _) => ColorRole::Muted,
-            (0, true) => ColorRole::WarnText,
-            (0, false) => ColorRole::Text,
-        };
-        layer.texts.push(text(Point::new(left + indent, y), &caption, size, color));
-        drawn.insert(0, caption);
+    for (cell, caption) in footer.captions.iter().take(footer.begun.min(CELLS)).enumerate() {
+        let at = Point::new(left(cell), grid.middle(cell));
+        let radius = (grid.line * 0.42).max(8.0);
+        draw_number(layer, at.offset(radius, 0.0, 1.0), radius, cell + 1, caption.is_fault);
+        let sentence = shorten(caption.text, size, room + 1.0);
+        layer.texts.push(text(at.offset(indent, 0.0, 1.0), &sentence, size, ColorRole::Text));
+        drawn.push(sentence);
+    }
+    if drawn.len() < CELLS {
+        let at = Point::new(left(CELLS - 1), grid.middle(CELLS - 1));
+        draw_key(layer, &footer.key, at, grid.canvas_width - MARGIN);
     }
     drawn
 }
 
-/// Draws as many entries of the key as fit in a row.
-fn draw_key(layer: &mut Layer, key: &[KeyEntry], canvas_width: f32, y: f32, size: f32) {
+/// Draws as many entries of the key as fit from a point up to `right`.
+fn draw_key(layer: &mut Layer, key: &[KeyEntry], mut at: Point, right: f32) {
     const RADIUS: f32 = 3.25;
-    let width = |entry: &KeyEntry| text_width(entry.name, size) + 2.0 * RADIUS + 16.0;
-    let total = |entries: &[KeyEntry]| entries.iter().map(width).sum::<f32>();
-    let count = (0..=key.len()).rfind(|count| total(&key[..*count]) <= canvas_width).unwrap_or(0);
-    let mut x = (canvas_width - total(&key[..count])) * 0.5 + 6.0;
-    for entry in &key[..count] {
+    const INDENT: f32 = 16.0;
+    for entry in key {
+        let width = INDENT + text_width(entry.name, MIN_TEXT_SIZE);
+        if at.x + width > right {
+            return;
+        }
         let fill = if entry.is_reply { ColorRole::Paper } else { entry.color };
-        layer.circle(Point::new(x + RADIUS, y), RADIUS, Some(fill), Some(Pen::new(entry.color, 1.25)));
-        layer.texts.push(text(Point::new(x + 2.0 * RADIUS + 4.0, y), entry.name, size, ColorRole::Muted));
-        x += width(entry);
+        layer.circle(at.offset(INDENT * 0.5, 0.0, 1.0), RADIUS, Some(fill), Some(Pen::new(entry.color, 1.25)));
+        layer.texts.push(text(at.offset(INDENT, 0.0, 1.0), entry.name, MIN_TEXT_SIZE, ColorRole::Muted));
+        at.x += width + MARGIN;
     }
 }
 
-/// The size of a value relative to its label's. The gap after a label and after a readout, and the width of the mark
-/// of a goal, in units of the label's size.
-const VALUE_SIZE: f32 = 1.2;
-const GAPS: (f32, f32) = (0.45, 1.4);
-const MARK_WIDTH: f32 = 1.25;
-
-impl Readout {
-    /// Returns what follows the mark of a missed goal.
-    fn note(&self) -> String {
-        let missed = self.goal.as_ref().filter(|goal| !goal.is_met);
-        missed.map(|goal| tr!("goal: {}", goal.target)).unwrap_or_default()
+/// Draws the last two captions of a request, the latest one below.
+fn draw_latest_captions(footer: &Footer, grid: &Grid, layer: &mut Layer) -> Vec<String> {
+    let width = grid.canvas_width - 2.0 * MARGIN;
+    let mut drawn = Vec::new();
+    for (caption, cell) in footer.captions[..footer.begun].iter().rev().zip([1, 0]) {
+        let size = (width / text_width(caption.text, 1.0)).clamp(MIN_TEXT_SIZE, grid.font_size());
+        let sentence = shorten(caption.text, size, width + 1.0);
+        let color = match (cell, caption.is_fault) {
+            (0, _) => ColorRole::Muted,
+            (_, true) => ColorRole::WarnText,
+            (_, false) => ColorRole::Text,
+        };
+        let at = Point::new((grid.canvas_width - text_width(&sentence, size)) * 0.5, grid.middle(cell));
+        layer.texts.push(text(at, &sentence, size, color));
+        drawn.insert(0, sentence);
     }
-
-    /// Returns the widths of the label, the value, and the mark with its note, at a font size of 1.
-    fn widths(&self) -> [f32; 3] {
-        [
-            text_width(&self.label, 1.0) + GAPS.0,
-            text_width(&self.value, VALUE_SIZE * bold_factor(600)),
-            self.goal.as_ref().map_or(0.0, |_| MARK_WIDTH + text_width(&self.note(), 1.0)),
-        ]
-    }
-
-    fn draw(&self, layer: &mut Layer, at: Point, size: f32) {
-        let [label_width, value_width, _] = self.widths().map(|width| width * size);
-        let right = |dx: f32| Point::new(at.x + label_width + dx, at.y);
-        let is_missed = self.goal.as_ref().is_some_and(|goal| !goal.is_met);
-        let label = text(right(-GAPS.0 * size), &self.label, size, ColorRole::Muted);
-        let value = text(
-            right(0.0),
-            &self.value,
-            size * VALUE_SIZE,
-            if is_missed { ColorRole::WarnText } else { ColorRole::Text },
-        );
-        layer.texts.extend([Text { anchor: Anchor::End, ..label }, Text { weight: 600, ..value }]);
-        let mark = right(value_width + size * 0.65);
-        if is_missed {
-            layer.cross(mark, size * 0.28, Pen::new(ColorRole::Warn, 2.0));
-            layer.texts.push(text(right(value_width + MARK_WIDTH * size), self.note(), size, ColorRole::WarnText));
-        } else if self.goal.is_some() {
-            let check = [(-0.35, 0.0), (-0.1, 0.28), (0.38, -0.32)].map(|(dx, dy)| mark.offset(dx, dy, size));
-            layer.polyline(check, Pen::new(ColorRole::Good, 2.25));
-        }
-    }
+    drawn
 }
 
-/// Draws labeled values in the fewest of the last rows in which they can be read, and takes those rows.
-fn draw_readouts(layer: &mut Layer, readouts: &[Readout], canvas_width: f32, rows: &mut Vec<f32>, size: f32) {
-    let row_width =
-        |row: &[Readout]| row.iter().map(|readout| readout.widths().iter().sum::<f32>() + GAPS.1).sum::<f32>() - GAPS.1;
-    let split = |count: usize| readouts.chunks(readouts.len().div_ceil(count).max(1));
-    let fitting =
-        |count: usize| split(count).map(|row| (canvas_width - 2.0 * MARGIN) / row_width(row)).fold(size, f32::min);
-    let is_readable = |count: &usize| fitting(*count) >= if *count == 1 { size * 0.9 } else { MIN_SIZE };
-    let count = (1..rows.len()).find(is_readable).unwrap_or(rows.len().max(1));
-    let size = fitting(count).max(MIN_SIZE);
-    for row in split(count).rev() {
-        let Some(y) = rows.pop() else { return };
-        let mut x = ((canvas_width - row_width(row) * size) * 0.5).max(MARGIN);
-        for readout in row {
-            let width = readout.widths().iter().sum::<f32>() * size;
-            if x + width <= canvas_width {
-                readout.draw(layer, Point::new(x, y), size);
-            }
-            x += width + GAPS.1 * size;
-        }
-    }
-}
-
-/// Draws a request's time as a bar that fills as it plays, and below it as many of the totals as can be read.
-fn draw_path(scene: &Scene, layer: &mut Layer, [bar_y, legend_y]: [f32; 2], size: f32) {
-    const MAX_WIDTH: f32 = 560.0;
+/// Draws a request's time as a bar that fills as it plays, and below it as many of the totals as fit.
+fn draw_path(footer: &Footer, grid: &Grid, layer: &mut Layer) {
     const SWATCH: f32 = 9.0;
-    let (footer, canvas_width) = (&scene.narration.footer, scene.view.width);
-    let width = (canvas_width - 2.0 * MARGIN).min(MAX_WIDTH);
-    let mut at = Point::new((canvas_width - width) * 0.5, bar_y - size * 0.5);
-    layer.rect(at, (width, size), 2.0, Some(ColorRole::Faint), None);
+    const BAR_HEIGHT: f32 = 11.0;
+    let room = grid.canvas_width - 2.0 * MARGIN;
+    let width = room.min(MAX_BAR_WIDTH);
+    let mut at = Point::new((grid.canvas_width - width) * 0.5, grid.middle(2) - BAR_HEIGHT * 0.5);
+    layer.rect(at, (width, BAR_HEIGHT), 2.0, Some(ColorRole::Faint), None);
     for (share, color) in &footer.path {
-        layer.rect(at, ((share * width - 1.0).max(1.0), size), 0.0, Some(*color), None);
+        layer.rect(at, ((share * width - 1.0).max(1.0), BAR_HEIGHT), 0.0, Some(*color), None);
         at.x += share * width;
     }
+    let entry_width = |(total, _): &(String, ColorRole)| SWATCH + 12.0 + text_width(total, MIN_TEXT_SIZE);
     let mut totals = &footer.totals[..];
-    let (size, mut x) = loop {
-        let letters: f32 = totals.iter().map(|(total, _)| text_width(total, 1.0)).sum();
-        let swatches = totals.len() as f32 * (SWATCH + 12.0);
-        let fitting = size.min((canvas_width - 2.0 * MARGIN - swatches) / letters);
-        if fitting >= size.min(MIN_SIZE) || totals.len() == 1 {
-            break (fitting, (canvas_width - letters * fitting - swatches) * 0.5 + 4.0);
-        }
+    while totals.len() > 1 && totals.iter().map(entry_width).sum::<f32>() > room {
         totals = &totals[..totals.len() - 1];
-    };
-    for (total, color) in totals {
-        layer.rect(Point::new(x, legend_y - SWATCH * 0.5), (SWATCH, SWATCH), 2.0, Some(*color), None);
-        layer.texts.push(text(Point::new(x + SWATCH + 3.0, legend_y), total, size, ColorRole::Text));
-        x += SWATCH + 12.0 + text_width(total, size);
+    }
+    let mut at =
+        Point::new((grid.canvas_width - totals.iter().map(entry_width).sum::<f32>()) * 0.5 + 4.0, grid.middle(3));
+    for entry in totals {
+        let (total, color) = entry;
+        layer.rect(at.offset(0.0, -SWATCH * 0.5, 1.0), (SWATCH, SWATCH), 2.0, Some(*color), None);
+        layer.texts.push(text(at.offset(SWATCH + 3.0, 0.0, 1.0), total, MIN_TEXT_SIZE, ColorRole::Text));
+        at.x += entry_width(entry);
     }
 }

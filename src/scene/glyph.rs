@@ -19,6 +19,8 @@ pub(super) struct Sprite {
     pub family: Family,
     /// Half the width and the height in pixels, if the node is drawn as a card.
     pub card: Option<Point>,
+    /// Whether that card has the shape of a phone.
+    pub is_phone: bool,
 }
 
 /// Returns the glyph and color family of a component kind. An unknown kind is drawn as a worker.
@@ -67,9 +69,17 @@ pub fn draw(
 }
 
 /// Draws the body of a card, grown by `outset` pixels on every side.
-pub(super) fn draw_card(layer: &mut Layer, at: Point, half: Point, outset: f32, fill: Option<ColorRole>, pen: Pen) {
+pub(super) fn draw_card(
+    layer: &mut Layer,
+    sprite: &Sprite,
+    half: Point,
+    outset: f32,
+    fill: Option<ColorRole>,
+    pen: Pen,
+) {
     let (w, h) = (half.x + outset, half.y + outset);
-    layer.rect(at.offset(w, h, -1.0), (2.0 * w, 2.0 * h), 10.0 + outset, fill, Some(pen));
+    let radius = if sprite.is_phone { (half.x.min(half.y) * 0.24).max(10.0) } else { 10.0 };
+    layer.rect(sprite.at.offset(w, h, -1.0), (2.0 * w, 2.0 * h), radius + outset, fill, Some(pen));
 }
 
 /// Draws a five-pointed star.

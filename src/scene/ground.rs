@@ -2,6 +2,7 @@
 
 pub(super) mod areas;
 mod bodies;
+mod frames;
 mod headings;
 mod links;
 mod names;
@@ -21,6 +22,7 @@ use super::theme::ColorRole;
 
 use bodies::draw_body;
 pub(super) use bodies::{MIN_SLOWDOWN, badge_text, is_degraded};
+pub(super) use frames::{FRAME_MARGIN, TITLE_HEIGHT};
 pub(super) use links::{DrawnLink, median_delay};
 use links::{collect_links, draw_link, draw_successor_arrows, is_unreliable, label_delays};
 use names::draw_names;
@@ -53,10 +55,15 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     if let Some(partition) = Partition::detect(scene.world) {
         list.boundary = boundary::segments(scene, &partition, &links);
     }
-    let mut areas = areas::measure(scene);
+    let mut areas = if scene.layout.focus().columns.is_empty() { areas::measure(scene) } else { Vec::new() };
     // A card would cover the zone that has only its node.
     areas.retain(|area| !area.is_minor || !scene.layout.has_cards());
     // A layer paints its texts last, so they can be placed first, and the lines can leave room for them.
+    let frames = frames::measure(scene);
+    for frame in &frames {
+        list.placer.place(&mut list.ground, frame.title());
+        frame.draw(&mut list.ground);
+    }
     place_texts(scene, list, &links, &areas);
     if links.len() <= MAX_AVOIDED_LINKS {
         list.labels.extend(list.ground.texts.iter().map(Text::bounds));
@@ -72,6 +79,9 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
         (30_000 / links.len().max(1)).clamp(12, 110)
     } as u8;
     links.iter().for_each(|link| draw_link(scene, list, link, link_alpha));
+    for path in frames::relayed_links(scene) {
+        list.ground.path_behind(&path, Pen::new(ColorRole::Line, 1.25).alpha(link_alpha), &list.labels);
+    }
     draw_successor_arrows(scene, &mut list.ground);
     super::architecture::draw_call_arrows(scene, &mut list.ground, &list.labels);
     for (from, to) in &list.boundary {
@@ -133,6 +143,7 @@ fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas
     if links.len() <= MAX_AVOIDED_LINKS {
         lines.extend(links.iter().filter(|link| !link.is_faint()).flat_map(|link| link.path.segments()));
     }
+    lines.extend(frames::relayed_links(scene).iter().flat_map(Path::segments));
     list.placer.avoid(&lines);
     if scene.is_detailed {
         lines.extend(areas.iter().flat_map(areas::Area::edges));

@@ -1,5 +1,6 @@
 //! Chooses and draws icons.
 
+use crate::model::state::point_on_circle;
 use crate::model::{Glyph, Icon, find_kind};
 
 use super::geometry::Point;
@@ -20,9 +21,19 @@ impl Icon {
 
     /// Draws the icon in a square with this center and side.
     pub fn draw(self, layer: &mut Layer, center: Point, side: f32, pen: Pen) {
+        self.draw_turned(layer, center, side, 0.0, pen);
+    }
+
+    /// Like [`Icon::draw`], rotated by a fraction of a clockwise turn.
+    pub(crate) fn draw_turned(self, layer: &mut Layer, center: Point, side: f32, turn: f32, pen: Pen) {
+        let (sin, minus_cos) = point_on_circle(turn);
         let offset = |coordinate: u8| (f32::from(coordinate) - 120.0) / 240.0;
+        let place = |(x, y): &(u8, u8)| {
+            let (x, y) = (offset(*x), offset(*y));
+            center.offset(-x * minus_cos - y * sin, x * sin - y * minus_cos, side)
+        };
         for line in self.0 {
-            layer.polyline(line.iter().map(|(x, y)| center.offset(offset(*x), offset(*y), side)), pen);
+            layer.polyline(line.iter().map(place), pen);
         }
     }
 

@@ -5,7 +5,7 @@
 //! then may push neighbors aside. A name without room is left out, not truncated.
 
 use super::geometry::{BoundingBox, Point, clamp};
-use super::layer::Anchor;
+use super::layer::{Anchor, MIN_TEXT_SIZE};
 use super::text::{abbreviate, text_width};
 use crate::sim::CompactSort;
 
@@ -50,10 +50,10 @@ pub struct Surroundings<'a> {
 /// The font size of names.
 pub const NAME_SIZE: f32 = 12.5;
 /// The font size of status lines.
-pub const STATUS_SIZE: f32 = 11.0;
+pub const STATUS_SIZE: f32 = MIN_TEXT_SIZE;
 /// The width of most status lines, and that of a role such as "candidate".
-const STATUS_WIDTH: f32 = 84.0;
-pub const MIN_STATUS_WIDTH: f32 = 50.0;
+const STATUS_WIDTH: f32 = 90.0;
+pub const MIN_STATUS_WIDTH: f32 = 56.0;
 /// Names in a row are at least twice this far apart.
 const PADDING: f32 = 2.0;
 /// A name this near to another node could be taken for that node's.
@@ -83,11 +83,11 @@ pub struct Font {
 
 impl Font {
     pub const REGULAR: Font = Font { name_size: NAME_SIZE, status_size: STATUS_SIZE, max_name_width: 200.0 };
-    pub const COMPACT: Font = Font { name_size: 11.0, status_size: 10.0, max_name_width: 140.0 };
+    pub const COMPACT: Font = Font { name_size: MIN_TEXT_SIZE, status_size: MIN_TEXT_SIZE, max_name_width: 150.0 };
 
     /// Returns the distance from a name's baseline to that of its status line.
     fn line_height(self) -> f32 {
-        self.status_size + 2.0
+        self.status_size + 1.0
     }
 
     /// Returns the height of a label.

@@ -6,6 +6,9 @@ use super::theme::ColorRole;
 /// The spacing of the beads on a flow, in pixels.
 pub const BEAD_SPACING: f32 = 14.0;
 
+/// The smallest font size of a lesson's picture, in pixels.
+pub(crate) const MIN_TEXT_SIZE: f32 = 12.0;
+
 /// A dash pattern.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Dash {
@@ -160,7 +163,7 @@ impl Text {
         Text {
             at,
             text: text.into(),
-            size: 10.5,
+            size: MIN_TEXT_SIZE,
             weight: 400,
             ink: color,
             alpha: 255,

@@ -6,6 +6,7 @@
 //! were. Everything else is derived from the plan and the world.
 
 mod cards;
+mod columns;
 mod focus;
 mod footprint;
 mod force;
@@ -27,7 +28,7 @@ use super::hasher::ChangeHasher;
 pub use crate::scenario::Layout as LayoutKind;
 
 pub(crate) use cards::CardGroups;
-pub(crate) use focus::{Focus, Stacking};
+pub(crate) use focus::{Focus, Frame, Stacking};
 pub(super) use footprint::Footprint;
 pub(super) use lanes::MAX_LANE_MARGIN;
 pub(crate) use lanes::region_of;
@@ -335,8 +336,12 @@ impl Layout {
             self.positions.clear();
         }
         self.collect_groups(plan, world);
-        self.assign_slots(plan, world);
-        self.arrange(plan, world, aspect);
+        if self.focus.columns.is_empty() {
+            self.assign_slots(plan, world);
+            self.arrange(plan, world, aspect);
+        } else {
+            self.arrange_in_columns(plan, world, aspect);
+        }
         self.bend_links(world);
         self.measure(plan, world);
     }

@@ -12,7 +12,7 @@ use super::flows::TrafficMatrix;
 use super::geometry::{Point, bounding_box};
 use super::glyph::{self, Sprite};
 use super::ground::badge_text;
-use super::layer::{Anchor, Dash, Item, Layer, Pen, Text};
+use super::layer::{Anchor, Dash, Item, Layer, MIN_TEXT_SIZE, Pen, Text};
 use super::messages::{
     MAX_HIGHLIGHTED, draw_losses, draw_retransmissions, label_messages, progress, receiver_drop_label,
 };
@@ -63,7 +63,10 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
     super::architecture::draw_bottleneck(scene, &mut placer, &mut list.live);
     super::evidence::draw(scene, &mut placer, list);
     for (id, badge) in scene.badges.iter().filter(|_| scene.is_detailed) {
-        if let Some((sprite, waited)) = scene.sprite(*id).zip(badge.waiting.filter(|waited| *waited >= NOTICEABLE_WAIT))
+        if let Some(sprite) = scene.sprite(*id)
+            && let Some(waited) = badge.waiting
+            && waited >= NOTICEABLE_WAIT
+            && !(sprite.is_phone && sprite.card.is_some())
         {
             let label = Text::label(
                 sprite.at,
@@ -76,7 +79,7 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
     if !scene.view.led.is_empty() {
         draw_causal_chain(scene, &mut list.live);
     }
-    if !scene.view.recent.is_empty() {
+    if !scene.view.recent.is_empty() && !scene.narration.is_held {
         draw_drop_badges(scene, &mut placer, &mut list.live);
         draw_losses(scene, &mut placer, list);
     }
@@ -115,19 +118,15 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
 fn draw_node_state(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Node, badge: Option<&Badge>) {
     layer.texts.extend(badge.filter(|_| sprite.card.is_none()).and_then(|badge| badge_text(scene, sprite, badge)));
     let now = scene.world.now();
-    let (arc_center, arc_radius) = match sprite.card {
-        Some(half) => (sprite.at.offset(half.x - 11.0, 11.0 - half.y, 1.0), 5.0),
-        None => (sprite.at, scene.radius(sprite) + 5.0 * scene.scale),
-    };
-    let arc = |layer: &mut Layer, turn: f32, color: ColorRole| {
-        layer.items.push(Item::Arc { at: arc_center, radius: arc_radius, turn, pen: Pen::new(color, 2.0) });
-    };
+    let shows_timer = !scene.layout.card_groups().without_timer.contains(&node.template);
+    let shows_star = !scene.layout.card_groups().without_star.contains(&node.template);
+    let arc = |layer: &mut Layer, turn: f32, color: ColorRole| draw_timer(scene, layer, sprite, turn, color);
     match node.status {
         Status::Starting if node.machine.startup > Micros::ZERO => {
             let turn = progress(now, node.since, node.since + node.machine.startup);
             arc(layer, turn, ColorRole::Muted);
         }
-        Status::Up | Status::Paused => {
+        Status::Up | Status::Paused if shows_timer => {
             let name = badge.and_then(|badge| badge.timer).map(|timer| timer.name);
             let timers = if name.is_none() { Vec::new() } else { node.timers() };
             let next = timers
@@ -142,15 +141,29 @@ fn draw_node_state(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Nod
                 );
             }
         }
-        Status::Starting | Status::Crashed => {}
+        _ => {}
     }
     if !node.clock.is_accurate(now) || node.disk != Default::default() {
         draw_fault_icons(scene, layer, sprite, node);
     }
-    if node.status == Status::Up && !badge.is_some_and(|badge| badge.no_star) && node.appearance().star {
+    if shows_star && node.status == Status::Up && !badge.is_some_and(|badge| badge.no_star) && node.appearance().star {
         let (_, h) = scene.half_size(sprite);
         glyph::draw_star(layer, Point::new(sprite.at.x, sprite.at.y - h - 3.0 * scene.scale), 10.0 * scene.scale);
     }
+}
+
+/// Draws a share of a timer: as an arc around a round node, and as a bar along the bottom of a card.
+fn draw_timer(scene: &Scene, layer: &mut Layer, sprite: &Sprite, share: f32, color: ColorRole) {
+    const BAR_HEIGHT: f32 = 8.0;
+    const BAR_INSET: f32 = 10.0;
+    let Some(half) = sprite.card else {
+        let radius = scene.radius(sprite) + 5.0 * scene.scale;
+        return layer.items.push(Item::Arc { at: sprite.at, radius, turn: share, pen: Pen::new(color, 2.0) });
+    };
+    let at = sprite.at.offset(BAR_INSET - half.x, half.y - BAR_HEIGHT * 0.3, 1.0);
+    let width = 2.0 * (half.x - BAR_INSET);
+    layer.rect(at, (width, BAR_HEIGHT), 2.0, Some(ColorRole::Paper), Some(Pen::new(color, 1.0)));
+    layer.rect(at, (width * share, BAR_HEIGHT), 0.0, Some(color), None);
 }
 
 /// Draws icons at a node's top left for faults that the system cannot observe: a wrong clock, and a disk that is full
@@ -219,7 +232,7 @@ fn draw_drop_badges(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer) {
         badged.push(loss.to);
         let (w, h) = scene.half_size(sprite);
         // The width table is for regular weight, and bold text is wider.
-        let width = text_width(reason, 10.5) * 1.1 + 12.0;
+        let width = text_width(reason, MIN_TEXT_SIZE) * 1.1 + 12.0;
         let at = Point::new(sprite.at.x + w * 0.5, sprite.at.y - h - 15.0);
         let corner = Point::new(at.x + width, at.y + 17.0);
         if !placer.is_free(at, corner) {
@@ -235,7 +248,7 @@ fn draw_drop_badges(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer) {
         layer.texts.push(Text {
             at: Point::new(at.x + 6.0, at.y + 12.25),
             text: reason.to_owned(),
-            size: 10.5,
+            size: MIN_TEXT_SIZE,
             weight: 600,
             ink: ColorRole::WarnText,
             alpha: 255,

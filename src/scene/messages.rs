@@ -116,6 +116,10 @@ pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut Di
     let mut highlighted: Vec<(NodeId, NodeId)> = Vec::new();
     let focused = [view.hovered, view.selected];
     for flight in world.flights() {
+        // A message that is held up is part of the state.
+        if narration.is_held && !flight.held {
+            continue;
+        }
         let is_focused = focused.contains(&Some(Target::Flight(flight.record)));
         if narration.followed.iter().any(|hop| hop.record == flight.record) || !is_focused && is_too_fast(scene, flight)
         {

@@ -53,19 +53,21 @@ mod tests;
 
 #[cfg(target_arch = "wasm32")]
 pub(crate) use crate::model::Icon;
-pub(crate) use display_list::CardFrame;
+pub(crate) use display_list::{CardFrame, ChipPlace};
 pub use display_list::{DisplayList, Dot, Hit, HitArea, Mark, Target};
+pub(crate) use evidence::draw_number;
 pub(crate) use fit::node_radius;
 pub(crate) use footer::footer_height;
 pub use geometry::{Point, bezier, clamp};
 pub(crate) use glyph::draw_star;
 pub use glyph::{draw as draw_glyph, glyph_for_kind};
+pub(crate) use layer::MIN_TEXT_SIZE;
 pub use layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};
 pub use layout::{Aspect, Heading, Layout, LayoutKind, MapArea, Plan, PlanGroup};
-pub(crate) use layout::{CardGroups, Focus, Stacking, region_of};
+pub(crate) use layout::{CardGroups, Focus, Frame, Stacking, region_of};
 pub(crate) use messages::{is_reply, progress};
 pub(crate) use narration::{
-    Followed, Footer, Goal, KeyEntry, MIN_DOT_SECONDS, Narration, Pin, Readout, Stream, reading_seconds,
+    Followed, Footer, FooterCaption, KeyEntry, MIN_DOT_SECONDS, Narration, Pin, Stream, reading_seconds,
 };
 pub(crate) use placer::TextPlacer;
 pub(crate) use text::{abbreviate, bold_factor, node_label};
@@ -98,6 +100,7 @@ pub(crate) fn build_narrated(
     ground::build(&scene, list);
     list.live.clear();
     list.cards.clear();
+    list.pins.clear();
     list.over.clear();
     // Flows go first so that the rest of the live layer, and the messages, are painted over them.
     let traffic = flows::measure_traffic(&scene);

@@ -30,6 +30,8 @@ pub(crate) struct Narration<'a> {
     pub labeler: Option<Labeler<'a>>,
     /// Whether a story decides which messages are labeled. The others are then a quiet background.
     pub is_narrated: bool,
+    /// Whether the picture is held at a result. It then shows no messages but the numbered ones.
+    pub is_held: bool,
     pub followed: Vec<Followed<'a>>,
     pub streams: Vec<Stream>,
     /// The nodes that a followed message or an event has just changed, with the age of the change from 0 to 1.
@@ -82,10 +84,10 @@ pub(crate) struct Pin<'a> {
 pub(crate) struct Footer<'a> {
     /// In pixels. Nothing is drawn if it is 0.
     pub height: f32,
-    /// The latest captions, oldest first, each with its number and whether it reports a fault.
-    pub captions: Vec<(Option<usize>, &'a str, bool)>,
-    /// The values of a result. They leave room for the last caption only.
-    pub readouts: Vec<Readout>,
+    /// The numbered events, or the captions of a request, in time order.
+    pub captions: Vec<FooterCaption<'a>>,
+    /// The number of those whose time has come.
+    pub begun: usize,
     /// The names of the messages that have no labels.
     pub key: Vec<KeyEntry<'a>>,
     /// The parts of a request's time so far, in order, with their shares of the whole and their colors.
@@ -94,21 +96,9 @@ pub(crate) struct Footer<'a> {
     pub totals: Vec<(String, ColorRole)>,
 }
 
-/// A measured value of a result.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Readout {
-    pub label: String,
-    /// The same text as in the result's sentence.
-    pub value: String,
-    pub goal: Option<Goal>,
-}
-
-/// What a challenge requires of a value.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Goal {
-    /// For example, `< 5%`.
-    pub target: String,
-    pub is_met: bool,
+pub(crate) struct FooterCaption<'a> {
+    pub text: &'a str,
+    pub is_fault: bool,
 }
 
 pub(crate) struct KeyEntry<'a> {

@@ -100,7 +100,7 @@ impl Stack {
     /// Writes the number of members inside the front shape.
     pub fn draw_count(&self, scene: &Scene, layer: &mut Layer, sprite: &Sprite) {
         let half = scene.half_size(sprite).0;
-        let size = (half * 0.5).floor().max(10.0);
+        let size = (half * 0.5).floor().max(super::MIN_TEXT_SIZE);
         let below_icon = if half >= MIN_ICON_HALF_WIDTH { half * 0.36 } else { 0.0 };
         let at = Point::new(sprite.at.x, sprite.at.y + below_icon + size * 0.36);
         let label = Text::label(at, format!("×{}", self.count), ColorRole::Text);

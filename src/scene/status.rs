@@ -39,6 +39,8 @@ pub(super) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayLis
     }
 }
 
+/// The font size at which a card's status takes as much room as it does in bold, with its margins.
+const CARD_STATUS_SIZE: f32 = 15.0;
 const CLOCK_SKEW: &str = "clock skew";
 
 /// Returns the frame of a node that is drawn as a card. Its status is only a fault or a queue.
@@ -49,10 +51,23 @@ pub(super) fn card_frame(scene: &Scene, id: NodeId, node: &Node, sprite: &Sprite
     let has_fault = fault_label(scene, node).is_some_and(|fault| fault != CLOCK_SKEW);
     let has_status = is_down || node.queue_len() > 0 || node.slow >= MIN_SLOWDOWN || has_fault;
     let status = has_status.then(|| match describe(scene, id) {
-        (_, short, color) if !is_down && !short.is_empty() => (short, color),
+        (long, short, color)
+            if !short.is_empty() && (!is_down || text_width(&long, CARD_STATUS_SIZE) > 2.0 * half_size.x) =>
+        {
+            (short, color)
+        }
         (long, _, color) => (long, color),
     });
-    Some(CardFrame { node: id, at: sprite.at, half_size, title: scene.layout.label(scene.world, id), status, is_down })
+    Some(CardFrame {
+        node: id,
+        at: sprite.at,
+        half_size,
+        title: scene.layout.label(scene.world, id),
+        status,
+        is_down,
+        color: ColorRole::Family(sprite.family),
+        lines: (0, 0),
+    })
 }
 
 /// Places a line if it has room, moved slightly if it would leave the canvas, and hides the links behind it.

@@ -7,7 +7,7 @@ use crate::sim::{NodeId, RecordId};
 use super::context::Scene;
 use super::display_list::DisplayList;
 use super::geometry::{BoundingBox, Path, Point, clamp};
-use super::layer::{Layer, Pen, Text};
+use super::layer::{Layer, MIN_TEXT_SIZE, Pen, Text};
 use super::messages::{colors, is_reply, label_of, progress};
 use super::narration::reading_seconds;
 use super::text::{bold_factor, text_width};
@@ -16,7 +16,7 @@ use super::theme::ColorRole;
 const MAX_TAGS: usize = 5;
 /// The font size of a label, and on a small canvas.
 const SIZE: f32 = 13.0;
-const COMPACT_SIZE: f32 = 11.5;
+const COMPACT_SIZE: f32 = MIN_TEXT_SIZE;
 /// The distance from a link to its labels, in pixels.
 const GAP: f32 = 11.0;
 /// The highest speed of a label, in pixels per second.

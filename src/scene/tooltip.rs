@@ -13,7 +13,7 @@ pub(super) const TOOLTIP_GAP: f32 = 20.0;
 /// Draws a tooltip above `at`, or below it if there is no room. `width` is the canvas width, and `top_inset` is the
 /// height that is obscured at its top edge.
 pub fn draw_tooltip(layer: &mut Layer, (width, top_inset): (f32, f32), at: Point, lines: &[&str], color: ColorRole) {
-    let font_size = |line: usize| if line == 0 { 12.5 } else { 11.0 };
+    let font_size = |line: usize| if line == 0 { 12.5 } else { super::MIN_TEXT_SIZE };
     // The width table is for regular weight, and bold text is wider.
     let bold = |line: usize| if line == 0 { 1.14 } else { 1.0 };
     let max_text_width = MAX_WIDTH.min(width - 36.0);

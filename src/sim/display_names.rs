@@ -23,6 +23,8 @@ pub(crate) struct SettingTitle {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DisplayNames {
     pub nodes: Vec<DisplayName>,
+    /// The released names of single nodes that have a name of their own, with that name.
+    pub characters: Vec<(String, String)>,
     pub settings: Vec<SettingTitle>,
 }
 
@@ -39,6 +41,9 @@ impl DisplayNames {
     /// Returns a node's display name. If its released name is the display name of another node, it gets the prefix
     /// `lone-`, so that no two nodes look the same.
     pub fn of_node<'a>(&'a self, released: &'a str) -> Cow<'a, str> {
+        if let Some((_, name)) = self.characters.iter().find(|(node, _)| node == released) {
+            return Cow::Borrowed(name);
+        }
         let renamed = self.nodes.iter().find_map(|entry| Some((entry, ordinal(released, &entry.prefix)?)));
         match renamed {
             Some((entry, "1")) if entry.is_single => Cow::Borrowed(&entry.name),
@@ -75,12 +80,14 @@ mod tests {
             |prefix: &str, name: &str, is_single| DisplayName { prefix: prefix.into(), name: name.into(), is_single };
         let names = DisplayNames {
             nodes: vec![entry("address", "balancer", true), entry("copy", "replica", false)],
+            characters: vec![("copy-2".into(), "Ana".into())],
             settings: Vec::new(),
         };
         for (released, shown) in [
             ("address-1", "balancer"),
             ("address-2", "balancer-2"),
             ("copy-1", "replica-1"),
+            ("copy-2", "Ana"),
             ("copy-a-1", "copy-a-1"),
             ("balancer", "lone-balancer"),
             ("balancer-1", "balancer-1"),

@@ -7,7 +7,7 @@
 //! Planner      steps the copy, and feeds a Recording
 //! Recording    hops, timers and incidents, joined into threads
 //! selection    the hops to follow, within a budget of playback time
-//! captions     the few events that are numbered
+//! captions     the few events that are numbered, and the moment that is held
 //! traffic      the key to the messages that are not followed
 //! timing       the Pace
 //! ```
@@ -37,8 +37,7 @@ pub(crate) struct Story {
     pub to: Time,
     /// The moment that proves the result, if the story is an experiment that has one.
     pub hold: Option<Time>,
-    /// Whether the moment that the step declares has occurred. Otherwise the end is held.
-    #[cfg_attr(target_arch = "wasm32", expect(dead_code, reason = "only the checks of a lesson read it"))]
+    /// Whether the moment that the step declares has occurred. Otherwise the last event is held.
     pub is_hold_found: bool,
     pub pace: Pace,
     /// The followed messages, in the order of their sends.

@@ -3,12 +3,13 @@
 use crate::model::names::Vocabulary;
 use crate::model::state::{Scope, Subject, message_label};
 use crate::model::{Record, RecordKind, World};
-use crate::scenario::{ConditionWatcher, Experiment, LessonStep, SimAction, StoryCaption};
+use crate::scenario::{ConditionWatcher, Experiment, HoldRule, LessonStep, SimAction, StoryCaption};
 use crate::sim::{Micros, NodeId, Payload, RecordId, SortedMap, Time};
 use crate::timeline::{BranchId, ScriptRunner, Timeline};
 
-use super::recording::{Incident, IncidentKind, Recording};
-use super::selection::Selection;
+use super::captions::Focus;
+use super::recording::{Hop, Incident, IncidentKind, Recording};
+use super::selection::{Selected, Selection};
 use super::{Story, captions, timing, traffic};
 
 /// A passage of a run without an end lasts at least this long at the base speed, in seconds.
@@ -58,9 +59,13 @@ pub(crate) struct Brief {
     /// The templates of the groups that are not drawn, and of those that are drawn as one shape.
     pub hidden: Vec<u32>,
     pub stacked: Vec<u32>,
+    /// The hidden groups through which messages are still drawn.
+    pub relays: Vec<u32>,
     /// The labels of the groups, by template.
     pub titles: SortedMap<u32, String>,
     pub subject: Option<&'static Subject>,
+    /// Whether the reader has watched this test before, and only wants its result.
+    pub is_repeat: bool,
 }
 
 impl Brief {
@@ -219,7 +224,7 @@ impl Planner {
             let is_scripted = run.experiment().is_some_and(|experiment| experiment.step().script().len() > 1);
             let is_setting = matches!(timed.act, SimAction::Dial { .. } | SimAction::Set { .. });
             let kind = if is_setting && is_later && is_scripted { IncidentKind::Setting } else { IncidentKind::Action };
-            recording.note_action(&self.records, self.timeline.name_action(timed), kind);
+            recording.note_action(&self.records, self.timeline.narrate_action(timed), kind);
         }
         run.violations()[violations..].iter().for_each(|violation| recording.note_violation(violation, &run.world));
         let now = run.world.now();
@@ -269,14 +274,17 @@ impl Planner {
         is_over || recording.is_full()
     }
 
-    /// Returns the moment that proves the result.
-    fn hold_time(&self, step: &LessonStep, recording: &Recording, end: Time) -> Time {
-        let Some(rule) = step.story.as_ref().and_then(|story| story.hold.as_ref()) else {
+    /// Returns the latest moment that can prove the result.
+    fn horizon(&self, step: &LessonStep, recording: &Recording, end: Time) -> Time {
+        let Some(rule) = hold_rule(step) else {
+            // The author's sentences may go on to what a violation leads to.
+            if step.story.as_ref().is_some_and(|story| !story.captions.is_empty() || !story.arrows.is_empty()) {
+                return end;
+            }
             let is_counted = |incident: &&Incident| {
-                let counts = |names: &[String]| names.iter().any(|name| **name == *incident.name);
                 incident.kind == IncidentKind::Violation
                     && incident.at >= self.from
-                    && step.values.values().any(|value| counts(&value.violations))
+                    && step.counts_violations_of(&incident.name)
             };
             return recording.incidents.iter().find(is_counted).map_or(end, |violation| violation.at.min(end));
         };
@@ -289,49 +297,42 @@ impl Planner {
     /// Returns the story, or `None` if the chosen request was not found.
     pub fn finish(mut self) -> Option<Story> {
         let mut recording = self.recording.take()?;
-        let (world, result_time) = (&self.timeline.run().world, self.result_time());
+        let world = &self.timeline.run().world;
+        recording.skip_relays(&self.brief.relays, world);
+        let result_time = self.result_time();
         // The explanation and the choices of a step are about its own experiment.
-        let experiment = self.timeline.run().experiment().filter(|_| result_time.is_some());
-        let step = experiment.filter(|experiment| !experiment.is_off_script()).map(Experiment::step);
+        let experiment = self.timeline.run().experiment();
+        let step = experiment.filter(|own| result_time.is_some() && !own.is_off_script()).map(Experiment::step);
         let to = result_time.unwrap_or(self.to);
-        let mut hold = result_time.map(|end| step.map_or(end, |step| self.hold_time(step, &recording, end)));
+        let mut horizon = step.map_or(to, |step| self.horizon(step, &recording, to));
         let mut selection = Selection::new(&recording, world, &self.brief, self.from..to);
         let mut request = None;
         match self.brief.goal {
             Goal::Passage(from) => selection.follow_typical(from + Micros(to.since(from).0 / 2)),
-            Goal::Clip(..) | Goal::Experiment(_) => selection.follow_experiment(step, hold.unwrap_or(to)),
+            Goal::Clip(..) | Goal::Experiment(_) => selection.follow_experiment(step, horizon),
             Goal::Request(pick) => {
                 let thread = self.thread.or_else(|| recording.find_request(pick, Time(u64::MAX)))?;
                 selection.follow_request(thread)?;
                 request = Some(thread);
             }
         }
-        let (followed, interval, is_crowded) = selection.into_parts();
-        for hop in &followed {
-            // A call has no content that would distinguish it from its retry.
-            let is_call = recording.hops[*hop].message.name() == "Request";
-            let attempt = if is_call { recording.attempt_number(*hop, world) } else { 1 };
-            let hop = &mut recording.hops[*hop];
-            let label = match hop.label.is_empty() {
-                true => message_label(world, [hop.from, hop.to], &hop.message),
-                false => std::mem::take(&mut hop.label),
-            };
-            hop.is_retry = attempt > 1;
-            let label = world.expand_names(&label);
-            hop.label = if hop.is_retry { tr!("{label}, attempt {attempt}") } else { label };
-        }
-        let rule = step.and_then(|step| step.story.as_ref()?.hold.as_ref()).filter(|rule| rule.followed);
-        if let Some((rule, last)) = rule.zip(followed.iter().map(|hop| recording.hops[*hop].handled).max()) {
-            hold = hold.map(|end| end.min(last + rule.wait.unwrap_or_default()).max(self.from));
+        let Selected { hops, arrows, interval, is_crowded } = selection.finish();
+        let hops: Vec<Hop> = hops.into_iter().map(|hop| labeled(&recording, hop, world)).collect();
+        let rule = step.and_then(hold_rule);
+        if let Some(rule) = rule
+            && rule.followed
+            && let Some(last) = hops.iter().map(|hop| hop.handled).max()
+        {
+            horizon = horizon.min(last + rule.wait.unwrap_or_default()).max(self.from);
         }
         let mut story = Story {
-            prologue: followed.first().map_or(interval.start, |hop| recording.hops[*hop].sent.min(interval.start)),
+            prologue: hops.first().map_or(interval.start, |hop| hop.sent.min(interval.start)),
             from: interval.start,
             to: interval.end,
-            hold,
+            hold: None,
             is_hold_found: self.hold.is_some() || !step.is_some_and(searches_hold),
             pace: super::Pace::constant(self.brief.speed),
-            hops: followed.iter().map(|hop| recording.hops[*hop].clone()).collect(),
+            hops,
             waits: Vec::new(),
             captions: Vec::new(),
             changes: Vec::new(),
@@ -339,7 +340,17 @@ impl Planner {
             traffic: Vec::new(),
             actions: self.timeline.actions().to_vec(),
         };
-        captions::add(&mut story, &recording, world, &self.brief, step, (request, is_crowded));
+        let focus = if request.is_some() {
+            Focus::Request
+        } else if result_time.is_some() {
+            let has_script = step.is_some_and(|step| step.action.is_some());
+            let is_as_scripted = has_script && experiment.is_some_and(|own| own.other_actions().is_empty());
+            let holds_horizon = rule.is_some() && story.is_hold_found;
+            Focus::Experiment(captions::Experiment { step, is_as_scripted, horizon, holds_horizon, arrows, is_crowded })
+        } else {
+            Focus::Nothing
+        };
+        captions::add(&mut story, &focus, &recording, world, &self.brief);
         if story.hold.is_some() {
             story.traffic = traffic::key(&story, &recording, world, &self.brief);
         }
@@ -348,9 +359,31 @@ impl Planner {
     }
 }
 
+/// Returns a followed hop with its label.
+fn labeled(recording: &Recording, index: usize, world: &World) -> Hop {
+    let mut hop = recording.hops[index].clone();
+    if hop.label.is_empty() {
+        hop.label = message_label(world, [hop.from, hop.to], &hop.message);
+    }
+    hop.label = world.expand_names(&hop.label);
+    // A call has no content that would distinguish it from its retry.
+    let is_call = hop.message.name() == "Request";
+    let attempt = if is_call { recording.attempt_number(index, world) } else { 1 };
+    if attempt > 1 {
+        let label = &hop.label;
+        hop.label = tr!("{label}, attempt {attempt}");
+        hop.is_retry = true;
+    }
+    hop
+}
+
+fn hold_rule(step: &LessonStep) -> Option<&HoldRule> {
+    step.story.as_ref()?.hold.as_ref()
+}
+
 /// Returns whether a step's hold is at a moment that the run may never reach.
 fn searches_hold(step: &LessonStep) -> bool {
-    step.story.iter().flat_map(|story| &story.hold).any(|rule| rule.when.is_some() || rule.peak.is_some())
+    hold_rule(step).is_some_and(|rule| rule.when.is_some() || rule.peak.is_some())
 }
 
 /// Returns how long an experiment can take without another action of the reader.

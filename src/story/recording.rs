@@ -6,6 +6,7 @@
 //! from the latency that the client measures.
 
 mod incidents;
+mod search;
 
 use crate::common::panels::{COMPLETED_METRICS, FAILED_METRICS};
 use crate::model::state::{Scope, Subject};
@@ -41,6 +42,10 @@ pub(crate) struct Hop {
     pub lost: Option<DropReason>,
     /// Whether it is a followed call that repeats an earlier one.
     pub(super) is_retry: bool,
+    /// Whether it stands for two messages: one to a relay that is not drawn, and the one that the relay passed on.
+    pub is_relayed: bool,
+    /// Whether the subject has declared it beside the point.
+    pub(super) is_irrelevant: bool,
     pub(super) thread: usize,
     /// The hop that caused it.
     pub(super) parent: Option<usize>,
@@ -49,6 +54,12 @@ pub(crate) struct Hop {
     /// The last leg of the critical path up to its send, and up to its handling.
     leg_at_send: Option<usize>,
     leg: Option<usize>,
+}
+
+impl Hop {
+    pub(super) fn is_heartbeat(&self) -> bool {
+        self.message.form() == MessageRole::Beat
+    }
 }
 
 /// A timer that fired.
@@ -198,6 +209,23 @@ impl Recording {
         self.positions.len() >= MAX_RECORDS || self.hops.len() >= MAX_HOPS
     }
 
+    /// Makes each message that one of these groups passes on start where the message to it did.
+    pub fn skip_relays(&mut self, relays: &[u32], world: &World) {
+        for index in 0..self.hops.len() {
+            let hop = &self.hops[index];
+            let is_from_relay = world.group_index(hop.from).is_some_and(|group| relays.contains(&group));
+            let Some(parent) = hop.parent else { continue };
+            let Hop { from, to, sent, timer, .. } = self.hops[parent];
+            if is_from_relay && to == hop.from && hop.timer.is_none() {
+                let hop = &mut self.hops[index];
+                hop.from = from;
+                hop.sent = sent;
+                hop.timer = timer;
+                hop.is_relayed = true;
+            }
+        }
+    }
+
     /// Returns the thread of a record, and the last hop that led to it.
     pub fn locate(&self, id: RecordId) -> Option<(usize, Option<usize>)> {
         let position = self.position(id)?;
@@ -291,6 +319,7 @@ impl Recording {
             from,
             to,
             message: message.clone(),
+            is_irrelevant: label.as_deref() == Some(""),
             label: label.unwrap_or_default(),
             sent,
             ended: None,
@@ -298,6 +327,7 @@ impl Recording {
             waited: Micros::ZERO,
             lost: None,
             is_retry: false,
+            is_relayed: false,
             thread: position.thread as usize,
             parent: index(position.hop),
             timer: index(position.timer),

@@ -27,6 +27,7 @@ pub(crate) struct Traffic {
 pub(super) fn key(story: &Story, recording: &Recording, world: &World, brief: &Brief) -> Vec<Traffic> {
     let is_background = |hop: &&Hop| {
         (story.from..story.to).contains(&hop.sent)
+            && !hop.is_irrelevant
             && brief.shows_link(hop.from, hop.to, world)
             && story.hops.iter().all(|followed| followed.record != hop.record)
     };

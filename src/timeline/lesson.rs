@@ -94,37 +94,26 @@ impl Timeline {
         &applied[applied.partition_point(|timed| timed.at < start)..]
     }
 
-    /// Describes an action in a few words. The text of the step's button stands for the first action of its script,
-    /// if that one is long or technical.
-    pub(crate) fn name_action(&self, timed: &super::TimedAction) -> String {
-        const MAX_CHARS: usize = 44;
-        let description = timed.act.describe_for(&self.document);
-        let scripted =
-            self.run.experiment().filter(|experiment| !experiment.is_off_script() && !experiment.step().only_plays());
-        let button = scripted
-            .filter(|_| self.reader_actions().first() == Some(timed))
-            .and_then(|experiment| experiment.step().action.as_ref());
-        let is_technical = matches!(
-            timed.act,
-            SimAction::Dial { .. }
-                | SimAction::Set { .. }
-                | SimAction::Add { .. }
-                | SimAction::Slow { .. }
-                | SimAction::HealAll {}
-        );
-        let button = button.filter(|_| {
-            (is_technical || description.chars().count() > MAX_CHARS)
-                && self.step_of_lesson().is_some_and(|step| !step.is_fix())
-        });
-        match (button, timed.act.for_display(&self.document)) {
-            (Some(action), _) => tr!("{}", action.label),
-            (None, SimAction::Link { between: (a, b), .. }) if description.chars().count() > MAX_CHARS => {
-                match a == b {
-                    true => tr!("change the links within {a}"),
-                    false => tr!("change the link from {a} to {b}"),
-                }
-            }
-            (None, _) => description,
+    /// Returns the text of the step's button, if the action is the one that it performs.
+    fn button_for(&self, timed: &super::TimedAction) -> Option<String> {
+        let experiment = self.run.experiment()?;
+        let step = experiment.step();
+        if experiment.is_off_script()
+            || step.only_plays()
+            || step.is_fix()
+            || self.reader_actions().first() != Some(timed)
+        {
+            return None;
+        }
+        Some(tr!("{}", step.action.as_ref()?.label))
+    }
+
+    /// Describes an action as an event of a story. The text of the step's button stands for a change of a setting.
+    pub(crate) fn narrate_action(&self, timed: &super::TimedAction) -> String {
+        let is_setting = matches!(timed.act, SimAction::Dial { .. } | SimAction::Set { .. } | SimAction::Add { .. });
+        match self.button_for(timed) {
+            Some(label) if is_setting => label,
+            _ => timed.act.narrate(&self.document, &self.run.world),
         }
     }
 

@@ -17,7 +17,7 @@ pub use causality::causal_chain;
 pub use charts::{Chart, ChartInput, Histogram, Line, MAX_POINTS, Plot, build as charts, to_display_unit};
 pub(crate) use space_time::{Annotations, build_annotated as annotated_space_time};
 pub use space_time::{MAX_RECORDS, SpaceTimeInput, SpaceTimeOptions, build as space_time};
-pub(crate) use state::{PlotFrame, Rect, card_height, draw as state, draw_card};
+pub(crate) use state::{CardContext, PlotFrame, Rect, card_height, draw as state, draw_cards};
 pub use waterfall::{
     MAX_TRACED_RECORDS, ROW_HEIGHT, TraceGeometry, TraceInput, TraceOptions, build as waterfall, format_duration,
 };
@@ -34,7 +34,7 @@ fn plain_text(at: Point, text: String, size: f32, color: ColorRole) -> Text {
 
 /// Creates a 10 px text.
 fn small_text(at: Point, text: String, color: ColorRole, anchor: Anchor) -> Text {
-    Text { anchor, ..self::plain_text(at, text, 10.0, color) }
+    Text { anchor, ..self::plain_text(at, text, crate::scene::MIN_TEXT_SIZE, color) }
 }
 
 /// A view next to the main canvas.

@@ -3,8 +3,8 @@
 
 use crate::model::{Family, MessageRole, Record, RecordKind, Violation, World};
 use crate::scene::{
-    Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, Pen, Point, Target, abbreviate, clamp, draw_glyph,
-    draw_tooltip, glyph_for_kind, node_label, shorten, text_width,
+    Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, MIN_TEXT_SIZE, Pen, Point, Target, abbreviate, clamp,
+    draw_glyph, draw_tooltip, glyph_for_kind, node_label, shorten, text_width,
 };
 use crate::sim::{CompactSort, Micros, NodeId, Payload, RecordId, Time, format_time};
 use crate::trace::causal_graph::CausalGraph;
@@ -33,7 +33,7 @@ const MARGIN_TOP: f32 = 20.0;
 /// The bottom margin, in pixels.
 const MARGIN_BOTTOM: f32 = 10.0;
 /// The minimum and maximum distance between lifelines, in pixels.
-const PITCH_LIMITS: (f32, f32) = (11.5, 34.0);
+const PITCH_LIMITS: (f32, f32) = (12.5, 34.0);
 /// The greatest distance between lifelines that carry descriptions, in pixels.
 const MAX_DESCRIBED_PITCH: f32 = 140.0;
 /// Events closer than this many pixels share one tick.
@@ -50,7 +50,7 @@ const MAX_OPAQUE_DENSITY: f32 = 0.6;
 const MIN_OPACITY: f32 = 0.28;
 /// The opacity of events that are concurrent with the selected message.
 const CONCURRENT_ALPHA: u8 = 46;
-const ANNOTATION_SIZE: f32 = 11.0;
+const ANNOTATION_SIZE: f32 = MIN_TEXT_SIZE;
 /// The distance between lifelines below which descriptions would overlap the next lifeline, in pixels.
 const MIN_DESCRIBED_PITCH: f32 = 24.0;
 /// The width below which a description is left out rather than cut, in pixels.
@@ -572,14 +572,14 @@ impl Diagram<'_> {
                 Some(Pen::new(color, 1.25)),
             );
             let is_selected = self.input.selected == Some(Target::Node(*node));
-            let name = abbreviate(&node_label(self.input.world, *node), 11.0, self.name_width - 26.0);
+            let name = abbreviate(&node_label(self.input.world, *node), MIN_TEXT_SIZE, self.name_width - 26.0);
             let mut text = small_text(
                 Point::new(20.0, y + 4.0),
                 name,
                 if state.is_some() { ColorRole::Text } else { ColorRole::Muted },
                 Anchor::Start,
             );
-            text.size = 11.0;
+            text.size = MIN_TEXT_SIZE;
             text.weight = if is_selected { 600 } else { 400 };
             list.live.texts.push(text);
             let area = HitArea::Path {

@@ -3,6 +3,7 @@
 mod cards;
 mod header;
 mod painter;
+mod plot_marks;
 mod ring;
 mod rows;
 mod spatial;
@@ -12,7 +13,7 @@ use crate::model::state::{LATENCY_PANEL, Panel, Widget};
 use crate::scene::{Anchor, ColorRole, Hit, Layer, Pen, Point};
 use crate::sim::NodeId;
 
-pub(crate) use cards::{card_height, draw_card};
+pub(crate) use cards::{CardContext, card_height, draw_cards};
 use header::Header;
 pub(crate) use painter::Rect;
 use painter::{Font, PanelPainter};
@@ -126,8 +127,8 @@ fn measure_widget(widget: &Widget, width: f32) -> Heights {
         Widget::Grid(grid) => rows(grid.rows.len(), rows::header_height(grid), 44.0),
         Widget::Bars(bars) => rows(bars.len(), 0.0, 36.0),
         Widget::Lanes(lanes) => rows(lanes.lanes.len(), temporal::AXIS_HEIGHT, 110.0),
-        Widget::Plot(_) => (72.0, 110.0, (width * 0.62).max(230.0)),
-        Widget::Histogram(_) => (60.0, 84.0, 200.0),
+        Widget::Plot(_) => (72.0, 110.0, (width * 1.3).max(230.0)),
+        Widget::Histogram(_) => (60.0, 84.0, 320.0),
         Widget::Ring(_) => (130.0, (width * 0.55).max(130.0), (width * 0.8).max(130.0)),
         Widget::Screens(_) => (120.0, 210.0, 380.0),
         Widget::Diagram(diagram) => {

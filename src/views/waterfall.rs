@@ -4,8 +4,8 @@
 use crate::model::names::Vocabulary;
 use crate::model::{Family, Glyph, MessageRole, Record, World};
 use crate::scene::{
-    Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, Pen, Point, Target, Text, clamp, draw_glyph,
-    draw_tooltip, glyph_for_kind, shorten, text_width,
+    Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, MIN_TEXT_SIZE, Pen, Point, Target, Text, clamp,
+    draw_glyph, draw_tooltip, glyph_for_kind, shorten, text_width,
 };
 use crate::sim::{Micros, NodeId, RecordId, Time, fixed, format_time};
 use crate::trace::Log;
@@ -286,7 +286,7 @@ impl<'a> Waterfall<'a> {
         );
         let title = if self.input.look.slowest { "slowest" } else { "latest" };
         let title = if self.list_width >= 200.0 { tr!("requests, {title} first") } else { tr!("{title} first") };
-        layer.texts.push(plain_text(Point::new(12.0, 15.0), title, 11.0, ColorRole::Muted));
+        layer.texts.push(plain_text(Point::new(12.0, 15.0), title, MIN_TEXT_SIZE, ColorRole::Muted));
         let right = self.list_width - 10.0;
         let capacity = ((height - 26.0) / ROW_HEIGHT).max(1.0) as usize;
         let skip = self.input.look.list_scroll.min(listed.len().saturating_sub(capacity));
@@ -313,7 +313,8 @@ impl<'a> Waterfall<'a> {
                 (false, Some(_)) => ColorRole::Text,
                 (false, None) => ColorRole::Muted,
             };
-            let mut label = Text { anchor: Anchor::End, ..plain_text(Point::new(right, y + 3.5), label, 11.0, color) };
+            let mut label =
+                Text { anchor: Anchor::End, ..plain_text(Point::new(right, y + 3.5), label, MIN_TEXT_SIZE, color) };
             label.weight = if is_selected { 600 } else { 400 };
             layer.texts.push(label);
             if request.lost > 0 {
@@ -341,8 +342,8 @@ impl<'a> Waterfall<'a> {
             let max_width = right - if request.lost > 0 { 64.0 } else { 54.0 } - at.x - 8.0;
             layer.texts.push(plain_text(
                 Point::new(at.x + 8.0, y + 3.5),
-                shorten(&name, 11.0, max_width),
-                11.0,
+                shorten(&name, MIN_TEXT_SIZE, max_width),
+                MIN_TEXT_SIZE,
                 ColorRole::Text,
             ));
             add_row_hit_area(&mut list.hits, request.first, y, (6.0, self.list_width - 6.0));
@@ -393,7 +394,12 @@ impl<'a> Waterfall<'a> {
         let title_width = text_width(&title, 12.5) * 1.08 + 12.0;
         layer.texts.push(Text { weight: 600, ..plain_text(at, title, 12.5, ColorRole::Text) });
         let rest_at = Point::new(at.x + title_width, at.y);
-        layer.texts.push(plain_text(rest_at, shorten(&rest, 11.5, max_width - title_width), 11.5, ColorRole::Muted));
+        layer.texts.push(plain_text(
+            rest_at,
+            shorten(&rest, MIN_TEXT_SIZE, max_width - title_width),
+            MIN_TEXT_SIZE,
+            ColorRole::Muted,
+        ));
     }
 
     fn draw_rows(&self, list: &mut DisplayList) {
@@ -447,8 +453,8 @@ impl<'a> Waterfall<'a> {
         draw_glyph(layer, glyph, Point::new(x, y), 0.17, 0.0, Some(ColorRole::FamilyFill(family)), Some(pen));
         let name = self.input.world.name(span.node);
         let name = if span.is_root() { tr!("{} {name}", span.name) } else { format!("{} → {name}", span.name) };
-        let name = shorten(&name, 11.0, self.axis.left - x - 16.0);
-        let mut name = plain_text(Point::new(x + 9.0, y + 3.5), name, 11.0, ColorRole::FamilyText(family));
+        let name = shorten(&name, MIN_TEXT_SIZE, self.axis.left - x - 16.0);
+        let mut name = plain_text(Point::new(x + 9.0, y + 3.5), name, MIN_TEXT_SIZE, ColorRole::FamilyText(family));
         name.weight = if bold { 600 } else { 400 };
         layer.texts.push(name);
     }
@@ -537,12 +543,12 @@ impl<'a> Waterfall<'a> {
         }
         layer.cross(at, 4.0, Pen::new(ColorRole::Warn, 2.0));
         let reason = Vocabulary::Metric.standard(reason);
-        let width = text_width(&reason, 10.5);
+        let width = text_width(&reason, MIN_TEXT_SIZE);
         let fits_right = at.x + 9.0 + width < self.axis.right;
         let label = plain_text(
             Point::new(if fits_right { at.x + 9.0 } else { at.x - 9.0 }, at.y + 3.5),
             reason.into_owned(),
-            10.5,
+            MIN_TEXT_SIZE,
             ColorRole::WarnText,
         );
         layer.texts.push(Text { anchor: if fits_right { Anchor::Start } else { Anchor::End }, halo: true, ..label });

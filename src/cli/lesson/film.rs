@@ -1,6 +1,6 @@
 //! Plays a step on a virtual 60 Hz clock, as the app does, and measures how long each label stays on the screen.
 
-use crate::player::{Action, PanelPlace, Player, StepPhase, guide};
+use crate::player::{Action, GuideAction, PanelPlace, Player, StepPhase, guide};
 use crate::scene::{DisplayList, Insets, Point, reading_seconds};
 use crate::sim::RecordId;
 use crate::views::ViewKind;
@@ -13,6 +13,8 @@ const MAX_MOVE: f32 = 24.0;
 /// The app leaves this much room above the nodes for the step's button, on a canvas at least this high.
 const TOP_MARGIN: (f32, f32) = (24.0, 400.0);
 const PHONE_WIDTH: f32 = 480.0;
+/// A phone shows one panel at a time, below a row of buttons of this height.
+const TABS_HEIGHT: f32 = 28.0;
 
 /// One appearance of a message's label or of a caption.
 pub struct Sighting {
@@ -49,11 +51,13 @@ impl Film {
     /// `size` is that of the canvas and the panels together.
     pub fn new(mut player: Player, size: (f32, f32)) -> Film {
         let has_view = player.screen().is_some_and(|screen| screen.view.is_some());
-        let place = player.guided_step().map_or(PanelPlace::Beside, PanelPlace::of);
-        let beside_panels = match size.0 < PHONE_WIDTH {
-            true => (size.0, size.1 * (1.0 - place.share(true))),
-            false => (size.0 * (1.0 - place.share(false)), size.1),
-        };
+        let place = player.panel_place().unwrap_or(PanelPlace::Beside);
+        let is_narrow = size.0 < PHONE_WIDTH;
+        let rest = 1.0 - place.share(is_narrow);
+        let beside_panels = if place.is_below(is_narrow) { (size.0, size.1 * rest) } else { (size.0 * rest, size.1) };
+        if is_narrow {
+            player.dispatch(Action::Guide(GuideAction::OnlyPanel(Some(0))));
+        }
         // A panel leaves the side once there is room for its cards.
         let mut canvas_size = size;
         for candidate in [size, beside_panels] {
@@ -135,17 +139,25 @@ impl Film {
             return picture;
         }
         let is_below = self.canvas_size.0 == self.size.0;
-        let origin = if is_below { Point::new(0.0, self.canvas_size.1) } else { Point::new(self.canvas_size.0, 0.0) };
+        let mut origin =
+            if is_below { Point::new(0.0, self.canvas_size.1) } else { Point::new(self.canvas_size.0, 0.0) };
         let name = self.player.screen().and_then(|screen| screen.view.clone());
         let view = ViewKind::ALL.iter().find(|(.., known)| name.as_deref() == Some(known)).map(|(kind, ..)| *kind);
         let mut kinds: Vec<ViewKind> =
             (!self.player.state_view().is_empty()).then_some(ViewKind::State).into_iter().chain(view).collect();
-        kinds.truncate(if is_below { 1 } else { 2 });
-        let size = (self.size.0 - origin.x, (self.size.1 - origin.y) / kinds.len().max(1) as f32);
+        let mut room = (self.size.0 - origin.x, self.size.1 - origin.y);
+        if self.size.0 < PHONE_WIDTH && self.player.panel_titles().len() + usize::from(view.is_some()) > 1 {
+            kinds.truncate(1);
+            room.1 -= TABS_HEIGHT;
+            origin.y += TABS_HEIGHT;
+        }
+        let count = kinds.len().max(1) as f32;
+        let size = if is_below { (room.0 / count, room.1) } else { (room.0, room.1 / count) };
+        let (dx, dy) = if is_below { (size.0, 0.0) } else { (0.0, size.1) };
         for (index, kind) in kinds.into_iter().enumerate() {
             let mut list = DisplayList::default();
             self.player.draw_view(kind, size, &mut list);
-            picture.append(&list, origin.offset(0.0, size.1, index as f32), 1);
+            picture.append(&list, origin.offset(dx, dy, index as f32), 1);
         }
         picture
     }

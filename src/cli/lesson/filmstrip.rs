@@ -38,19 +38,7 @@ fn with_clock(film: &mut Film, (width, height): (f32, f32), seconds: Option<f64>
     picture
 }
 
-/// Lists the numbered events from a height on, as the app does beside the canvas. Returns the height below them.
-fn add_events(film: &Film, top: f32, picture: &mut DisplayList) -> f32 {
-    const PITCH: f32 = 17.0;
-    let mut y = top;
-    for event in film.player.result_story().into_iter().flat_map(|story| story.evidence()) {
-        y += PITCH;
-        let text = format!("{}  {}", event.number.unwrap_or_default(), event.text);
-        picture.over.texts.push(note(Point::new(6.0, y - 4.0), text, Anchor::Start));
-    }
-    y
-}
-
-fn note(at: Point, text: String, anchor: Anchor) -> Text {
+pub fn note(at: Point, text: String, anchor: Anchor) -> Text {
     Text { at, text, size: 13.0, weight: 400, ink: ColorRole::Muted, alpha: 255, anchor, halo: true }
 }
 
@@ -92,27 +80,28 @@ pub fn write(
         film.play_while(|_| frames.replace(frames.get() + 1) < IDLE_SECONDS * FRAME_RATE, &mut on_frame);
     }
 
+    let name = format!("{}-{}", document.name, index + 1);
     let mut lines = Vec::new();
-    let mut save = |name: String, image: &Pixmap| {
-        let path = folder.join(format!("{}-{}-{name}.png", document.name, index + 1));
-        let saved = std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&path, image.encode_png()?));
-        lines.push(path.display().to_string());
-        saved.map_err(|error| CliError::new(format!("{}: {error}", path.display())))
-    };
     for (number, page) in (1..).zip(frames.chunks((columns * rows) as usize)) {
-        save(
-            format!("{number:02}"),
-            &sheet(page, columns).ok_or_else(|| CliError::new("--size: the sheet is too large"))?,
-        )?;
+        let image = sheet(page, columns).ok_or_else(|| CliError::new("--size: the sheet is too large"))?;
+        lines.push(save(&image, folder, &format!("{name}-{number:02}"))?);
     }
-    let mut result = with_clock(&mut film, size, None);
-    let result_size = (size.0, add_events(&film, frame_size.1, &mut result));
-    save("result".to_owned(), &Rasterizer::new(result_size, 1.0, Theme::Light)?.paint(&result))?;
+    let result = Rasterizer::new(frame_size, 1.0, Theme::Light)?.paint(&with_clock(&mut film, size, None));
+    lines.push(save(&result, folder, &format!("{name}-result"))?);
     lines.extend(film.sightings.iter().map(|sighting| format!("{:5.2} s  {}", sighting.seconds, sighting.text)));
     Ok(lines)
 }
 
-fn sheet(frames: &[Pixmap], columns: u32) -> Option<Pixmap> {
+/// Writes `NAME.png` into a folder, and returns its path.
+pub fn save(image: &Pixmap, folder: &Path, name: &str) -> Result<String, CliError> {
+    let path = folder.join(format!("{name}.png"));
+    match std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&path, image.encode_png()?)) {
+        Ok(()) => Ok(path.display().to_string()),
+        Err(error) => Err(CliError::new(format!("{}: {error}", path.display()))),
+    }
+}
+
+pub fn sheet(frames: &[Pixmap], columns: u32) -> Option<Pixmap> {
     let (width, height) = (frames.first()?.width() + GAP, frames.first()?.height() + GAP);
     let mut sheet = Pixmap::new(width * columns - GAP, height * (frames.len() as u32).div_ceil(columns) - GAP)?;
     sheet.fill(Color::from_rgba8(120, 120, 120, 255));

@@ -1,37 +1,42 @@
-//! Checks that the picture explains a step: its labels can be read, and its result's numbers and subject are drawn.
+//! Checks that the playback explains a step: its labels can be read, and it has a subject and a story.
 
-use crate::player::ResultModel;
 use crate::scenario::LessonStep;
-use crate::scene::{DisplayList, reading_seconds};
+use crate::scenario::lesson::{comparison, conjuncts};
+use crate::scene::reading_seconds;
+use crate::story::Story;
 
 use super::Findings;
 use super::film::Film;
 
-fn texts(list: &DisplayList) -> impl Iterator<Item = &str> {
-    [&list.ground, &list.live, &list.over].into_iter().flat_map(|layer| &layer.texts).map(|text| &*text.text)
+/// `film` has been played to its result.
+pub fn check(film: &Film, step: &LessonStep, findings: &mut Findings) {
+    check_labels(film, findings);
+    check_subject(film, step, findings);
+    if let Some(played) = film.player.result_story() {
+        check_sentences(played, step, findings);
+    }
 }
 
-/// `film` has been played to its result.
-pub fn check(film: &mut Film, step: &LessonStep, result: &ResultModel, findings: &mut Findings) {
-    check_labels(film, findings);
-    let picture = film.picture();
-    let target = result.values().find(|(name, _)| *name == crate::scenario::lesson::TARGET_VALUE).map(|(_, text)| text);
-    let quoted = result.paragraphs.iter().flat_map(|text| result.fill(text)).filter(|(_, is_value)| *is_value);
-    for (value, _) in quoted.filter(|(value, _)| Some(value) != target.as_ref()) {
-        if texts(&picture).all(|text| text != value) {
-            findings.problems.push(format!("the result says {value}, which is not in the picture"));
+/// Checks that the reader gets the author's words, and no generated ones.
+fn check_sentences(played: &Story, step: &LessonStep, findings: &mut Findings) {
+    let story = step.story.clone().unwrap_or_default();
+    for part in step.challenge.iter().flat_map(|challenge| conjuncts(&challenge.goal)) {
+        if comparison(part).is_none_or(|(name, ..)| !story.labels.contains_key(name)) {
+            findings
+                .layout
+                .push(format!("the goal \"{part}\" needs a value on its left that has a label in story.labels"));
         }
     }
-    check_subject(film, step, findings);
-    let story = step.story.clone().unwrap_or_default();
-    let placeholders = step.result.iter().flat_map(|result| crate::scenario::lesson::split_placeholders(&result.text));
-    for name in placeholders.filter_map(|(_, placeholder)| Some(placeholder?.name)) {
-        let is_obscure = step
-            .values
-            .get(name)
-            .is_some_and(|value| value.formula.is_some() || value.time.is_some() || value.node.is_some());
-        if is_obscure && !story.labels.contains_key(name) {
-            findings.advice.push(format!("the picture calls a value \"{name}\"; give it a label in story.labels"));
+    // The actions of a live challenge are the reader's own.
+    let is_live = step.live_challenge().is_some();
+    for event in played.evidence().filter(|event| !(event.is_authored || event.is_action && is_live)) {
+        findings.layout.push(format!("\"{}\" is generated; write 3 or 4 sentences in the story", event.text));
+    }
+    for arrow in &story.arrows {
+        let start = arrow.text.split('{').max_by_key(|part| part.len()).unwrap_or_default();
+        let words = start.rsplit('}').next().unwrap_or_default();
+        if step.challenge.is_none() && !played.evidence().any(|event| event.text.contains(words)) {
+            findings.problems.push(format!("the arrow \"{}\" is not among the numbered events", arrow.text));
         }
     }
 }

@@ -70,7 +70,7 @@ pub fn check(document: &Rc<Document>, index: usize, size: (f32, f32), findings: 
     if result.paragraphs.iter().flat_map(|text| result.fill(text)).any(|(text, is_value)| is_value && text == "–") {
         findings.problems.push("the result quotes a value that has no samples, or a time that never came".to_owned());
     }
-    super::picture::check(&mut film, step, &result, findings);
+    super::picture::check(&film, step, findings);
     let player = film.player;
     let has_samples = |chart: &ChartModel| chart.lines.iter().flat_map(|line| &line.points).any(|(_, y)| y.is_some());
     for chart in scenario_charts(&player).iter().filter(|chart| !has_samples(chart)) {

@@ -51,7 +51,9 @@ fn step_html(document: &Rc<Document>, index: usize) -> Option<String> {
     let answer = |text: &str| format!(r#"<button class="answer" aria-pressed="false">{}</button>"#, prose(text));
     let panels = match player.state_view().is_empty() {
         true => String::new(),
-        false => format!(r#"<div class="evidence-panel {}"></div>"#, PanelPlace::of(step).class()),
+        false => {
+            format!(r#"<div class="evidence-panel {}"></div>"#, PanelPlace::of(step, &player.state_view()).class())
+        }
     };
     Some(format!(
         include_str!("first_step.html"),

@@ -10,8 +10,6 @@ use crate::scene::{self, DisplayList, Theme, View, footer_height};
 
 /// It is larger than a card, so that nodes have room for their contents.
 const SIZE: (f32, f32) = (320.0, 200.0);
-/// Smaller text could not be read on a card.
-const MIN_TEXT_SIZE: f32 = 11.5;
 const FRAME_SECONDS: f64 = 0.05;
 /// The frames that are searched for a label, and those that it then travels.
 const MAX_FRAMES: usize = 400;
@@ -36,7 +34,7 @@ pub fn of_lesson(player: &Player, theme: Theme) -> Option<String> {
     (0..MAX_FRAMES).find(|_| play(&mut list))?;
     (0..TRAVEL_FRAMES).for_each(|_| _ = play(&mut list));
     for layer in [&mut list.ground, &mut list.live, &mut list.over] {
-        layer.texts.retain(|text| text.size >= MIN_TEXT_SIZE && !text.text.contains('…'));
+        layer.texts.retain(|text| !text.text.contains('…'));
     }
     // The captions are below the picture's edge.
     let view = View { height: SIZE.1, ..player.view().clone() };

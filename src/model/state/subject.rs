@@ -1,10 +1,10 @@
 //! What a lesson is about, in the lesson's terms: the cards that nodes are drawn as, and the words for messages and
 //! events. A system supplies this content, and generic code lays it out.
 
-use crate::model::{Event, Message};
+use crate::model::{Event, Icon, Message};
 use crate::sim::{ItemId, NodeId, Payload};
 
-use super::{Bar, Bubble, Chip, Hue, Label, Panel, Row, Scope, Widget};
+use super::{Bar, Bubble, ChatScreen, Chip, Hue, Label, Panel, Row, Scope, Widget};
 
 /// One way of presenting a system, which a lesson step chooses by its ID.
 pub(crate) struct Subject {
@@ -13,7 +13,8 @@ pub(crate) struct Subject {
     /// Returns a card for every node of the groups that hold the subject, also for a node that is down.
     pub cards: fn(&Scope) -> Vec<Card>,
     /// Returns what a message from the first node to the second carries, such as `take $10`. The scope is at the
-    /// moment of sending. With `None`, the message keeps its own label.
+    /// moment of sending. With `None`, the message keeps its own label. With an empty text, it is beside the
+    /// point, and no story follows it.
     pub message: fn(&Scope, [NodeId; 2], &Message) -> Option<String>,
     /// Returns a sentence without a full stop for an event that matters to the subject, such as `bank-1 commits: $110`.
     /// The scope is at the moment after the event. Such an event is shown as a caption, and can be listed as evidence.
@@ -38,6 +39,30 @@ pub(crate) struct Card {
     pub lines: Vec<CardLine>,
     /// The item that each bubble shows, if it is known.
     pub items: Vec<Option<ItemId>>,
+    pub picture: Option<Picture>,
+    /// Whether it is drawn as a phone. Its lines are then bubbles.
+    pub is_phone: bool,
+    /// Whether each small chip is a thing that only one card holds, such as a key. It glides to its next holder.
+    pub has_moving_chips: bool,
+    /// Whether the canvas leaves out the node's timer, and its star, because the subject does not explain them.
+    pub hides_timer: bool,
+    pub hides_star: bool,
+}
+
+/// An icon that is drawn large in a card, to show what the node is.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Picture {
+    pub icon: Icon,
+    /// The share of its room that it takes, up to 1.
+    pub size: f32,
+    /// Its rotation, as a fraction of a clockwise turn.
+    pub turn: f32,
+}
+
+impl From<Icon> for Picture {
+    fn from(icon: Icon) -> Picture {
+        Picture { icon, size: 1.0, turn: 0.0 }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -60,6 +85,11 @@ impl Card {
             hue: Hue::Plain,
             lines: Vec::new(),
             items: Vec::new(),
+            picture: None,
+            is_phone: false,
+            has_moving_chips: false,
+            hides_timer: false,
+            hides_star: false,
         }
     }
 
@@ -74,6 +104,10 @@ impl Card {
 
     pub fn note(self, note: impl Into<String>, hue: Hue) -> Card {
         Card { note: note.into(), hue, ..self }
+    }
+
+    pub fn picture(self, picture: impl Into<Picture>) -> Card {
+        Card { picture: Some(picture.into()), ..self }
     }
 
     pub fn line(mut self, line: CardLine) -> Card {
@@ -104,7 +138,10 @@ impl Panel {
             }
             Widget::Screens(screens) => {
                 let lines = |bubbles: &[Bubble]| bubbles.iter().cloned().map(CardLine::Bubble).collect();
-                screens.iter().map(|screen| Card::of_row(&screen.label, lines(&screen.bubbles))).collect()
+                let phone = |screen: &ChatScreen| {
+                    Some(Card { is_phone: true, ..Card::of_row(&screen.label, lines(&screen.bubbles))? })
+                };
+                screens.iter().map(phone).collect()
             }
             _ => Vec::new(),
         };

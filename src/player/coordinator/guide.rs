@@ -6,7 +6,7 @@ use crate::player::parts::{Attempt, AutoplayMove, Guide};
 use crate::player::queries::growth::growing_groups;
 use crate::scenario::lesson::MAX_THINKING_SECONDS;
 use crate::scenario::{Experiment, LessonStep, Screen};
-use crate::scene::Focus;
+use crate::scene::{Focus, Frame};
 use crate::sim::{Micros, Value};
 use crate::timeline::{Cursor, Moment, ScriptRunner, StepStart};
 
@@ -39,6 +39,32 @@ impl Player {
     pub(crate) fn screen(&self) -> Option<&Screen> {
         static CANVAS_ONLY: Screen = Screen::EMPTY;
         self.guided_step().filter(|_| self.is_guided()).map(|step| step.screen.as_ref().unwrap_or(&CANVAS_ONLY))
+    }
+
+    /// Returns whether the reader is watching a solution or another person's run.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn is_watching_attempt(&self) -> bool {
+        self.guide.attempt.is_watching
+    }
+
+    /// Returns one link for each line on the canvas, if the open step has a tool for links.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn links_with_tools(&self) -> Vec<(crate::sim::NodeId, crate::sim::NodeId)> {
+        if !self.screen().is_some_and(|screen| screen.tools.iter().any(|tool| tool.is_for_link())) {
+            return Vec::new();
+        }
+        let mut links = Vec::new();
+        let mut lines = Vec::new();
+        for (id, node) in self.timeline.run().world.nodes() {
+            for link in node.links.iter().filter(|link| id < link.to) {
+                let Some((from, to)) = self.node_position(id).zip(self.node_position(link.to)) else { continue };
+                if from != to && !lines.contains(&(from, to)) {
+                    lines.push((from, to));
+                    links.push((id, link.to));
+                }
+            }
+        }
+        links
     }
 
     pub(in crate::player) fn guide(&self) -> &Guide {
@@ -153,9 +179,13 @@ impl Player {
 
     /// Enters the open step again. The hints stay open.
     fn reenter_step(&mut self, seed: Option<u64>, changes: &[(String, Value)]) -> bool {
-        let Attempt { hint_count, .. } = self.guide.attempt;
+        let Attempt { hint_count, mut earlier_tests, .. } = self.guide.attempt;
+        if self.has_outcome() && self.guided_step().is_some_and(LessonStep::is_fix) {
+            earlier_tests += 1;
+        }
         let has_entered = self.enter_step(self.lesson.step(), seed, changes);
         self.guide.attempt.hint_count = hint_count;
+        self.guide.attempt.earlier_tests = earlier_tests;
         has_entered
     }
 
@@ -339,22 +369,40 @@ impl Player {
             self.lesson.open_step(index, &mut self.timeline);
         }
         self.guide.update(&self.timeline);
-        let screen = self.screen();
-        let (hidden, stacked) = screen
-            .map(|screen| (self.templates_of(&screen.hidden), self.templates_of(&screen.collapsed)))
-            .unwrap_or_default();
-        let respaces = screen.is_some();
         // The result speaks for the step's own experiment. A notice would give it away, or distract from it.
         let is_planned = |experiment: &Experiment| {
             experiment.other_actions().is_empty() && experiment.outcome().is_none_or(|_| self.guide.attempt.is_holding)
         };
-        if screen.is_some() && self.timeline.run().experiment().is_some_and(is_planned) {
+        if self.is_guided() && self.timeline.run().experiment().is_some_and(is_planned) {
             self.state.announcer.skip_violations(&self.timeline);
         }
         let focus = match self.is_in_play() {
             true => self.viewport.focus_for_play(&self.timeline.run().world, growing_groups(&self.timeline)),
-            false => Focus { hidden, stacked, respaces, ..Focus::default() },
+            false => self.focus_of_step().unwrap_or_default(),
         };
         self.viewport.set_focus(focus);
+    }
+
+    fn focus_of_step(&self) -> Option<Focus> {
+        let screen = self.screen()?;
+        let mut focus = Focus {
+            hidden: self.templates_of(&screen.hidden),
+            stacked: self.templates_of(&screen.collapsed),
+            respaces: true,
+            is_step: true,
+            ..Focus::default()
+        };
+        if let Some(story) = &self.guided_step()?.story {
+            focus.relays = self.templates_of(&story.relays);
+            focus.columns.clone_from(&story.columns);
+            for frame in &story.frames {
+                focus.frames.push(Frame {
+                    nodes: frame.nodes.clone(),
+                    label: frame.label.clone(),
+                    is_rack: frame.rack,
+                });
+            }
+        }
+        Some(focus)
     }
 }

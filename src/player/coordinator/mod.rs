@@ -301,11 +301,17 @@ impl Player {
         let panels = StepPanels {
             timeline: &self.timeline,
             shown: self.narrator.review.as_ref().map(|review| &review.timeline),
+            story: self.result_story().map(|story| &**story),
             selected: self.view().selected,
             hidden: &self.templates_of(&screen.hidden),
             has_cards: self.viewport.has_cards(),
         };
         panels.build()
+    }
+
+    /// Returns where the guided screen has its panels.
+    pub(crate) fn panel_place(&self) -> Option<PanelPlace> {
+        self.is_guided().then_some(PanelPlace::of(self.guided_step()?, &self.step_panels()))
     }
 
     /// Returns every panel about the groups that are on the canvas.
@@ -603,7 +609,8 @@ impl Player {
 
     fn image_composer(&self, view: Option<ViewKind>, size: (f32, f32)) -> ImageComposer {
         let step = self.guided_step().zip(self.screen()).filter(|_| !self.step_panels().is_empty());
-        let step = step.map(|(step, screen)| (PanelPlace::of(step), self.templates_of(&screen.hidden)));
+        let step =
+            step.map(|(step, screen)| (PanelPlace::of(step, &self.step_panels()), self.templates_of(&screen.hidden)));
         ImageComposer::new(view, size, &self.caption, (&self.viewport, &self.views), step)
     }
 

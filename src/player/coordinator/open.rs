@@ -46,6 +46,19 @@ impl Player {
         Ok(player)
     }
 
+    /// Opens a link to a lesson step at a time, with the step's cards and story. Returns `None` for any other link.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn at_guided_link(link: &DecodedLink, moment: &Moment) -> Option<Player> {
+        if !link.shown.views.iter().any(|view| view == link::GUIDED_VIEW) {
+            return None;
+        }
+        let shown = ViewState { digest: None, from: None, playing: false, ..link.shown.clone() };
+        let link = DecodedLink { moment: moment.clone(), shown, ..link.clone() };
+        let mut player = Player::from_decoded_link(&link, true).ok()?;
+        while player.advance_seek() {}
+        Some(player)
+    }
+
     /// Opens a JSON scenario, a flowchart or a recording of another system. A recording opens with the space-time diagram, at its
     /// violation if it has one.
     ///

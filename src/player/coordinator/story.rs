@@ -25,7 +25,16 @@ impl Player {
     fn brief(&self, goal: Goal) -> Brief {
         let (hidden, stacked) = self.viewport.undrawn_groups();
         let titles = self.viewport.group_titles().clone();
-        Brief { goal, speed: self.speed(), hidden, stacked, titles, subject: self.viewport.subject() }
+        Brief {
+            goal,
+            speed: self.speed(),
+            hidden,
+            stacked,
+            relays: self.viewport.relays().to_vec(),
+            titles,
+            subject: self.viewport.subject(),
+            is_repeat: matches!(goal, Goal::Experiment(_)) && self.guide.attempt.earlier_tests > 0,
+        }
     }
 
     /// Plans a story at once, for an export.
@@ -139,7 +148,7 @@ impl Player {
         if !self.state.seeker.is_seeking() {
             self.narrator.request.take_if(|story| !(story.from..=story.to).contains(&now));
         }
-        match self.held_story().and_then(|story| story.hold) {
+        match self.held_story().or(self.concluding_story()).and_then(|story| story.hold) {
             None => self.narrator.review = None,
             Some(hold) if hold < now && self.narrator.review.is_none() => {
                 self.narrator.start_review(&self.timeline, hold, false)
@@ -163,6 +172,13 @@ impl Player {
         let is_untouched = |story: &Story| self.timeline.applied_count() <= story.actions.len();
         self.experiment_story()
             .filter(|story| is_held && is_untouched(story) && self.timeline.now() <= story.to + slack)
+    }
+
+    /// Returns the story of the experiment while the run plays on from the held moment to the result.
+    fn concluding_story(&self) -> Option<&Rc<Story>> {
+        let story = self.experiment_story()?;
+        let is_paced = self.playing() && self.pacing_story().is_some_and(|pacing| Rc::ptr_eq(pacing, story));
+        (is_paced && self.is_guided() && story.hold? < self.timeline.now()).then_some(story)
     }
 
     /// Returns the run at the moment that the canvas shows. That is the cursor, except for the evidence of a result.
@@ -220,10 +236,9 @@ impl Player {
         /// The speed is averaged over this many seconds, and is worth a note from this factor on.
         const WINDOW_SECONDS: f64 = 0.5;
         const MIN_FACTOR: f64 = 1.5;
-        if self.is_held() {
-            let is_earlier =
-                self.narrator.review.as_ref().is_some_and(|review| review.timeline.now() < self.timeline.now());
-            return Some(if is_earlier { tr!("rewound to the evidence") } else { tr!("held at the evidence") });
+        if self.is_held() || self.concluding_story().is_some() {
+            let last = self.shown_story()?.evidence().last()?.number?;
+            return Some(tr!("paused at event {last}"));
         }
         let story = self.shown_story().filter(|_| self.is_in_motion())?;
         let now = self.shown_timeline().now();
@@ -243,9 +258,13 @@ impl Player {
     /// Draws the main canvas.
     pub fn draw(&mut self, list: &mut DisplayList) {
         self.viewport.set_designing(self.is_designing());
-        let (story, is_paused) = (self.shown_story().cloned(), !self.is_in_motion());
-        let experiment = self.timeline.run().experiment().filter(|_| self.is_held());
-        let proof = experiment.and_then(|experiment| result::proof(experiment, &self.shown_timeline().run().world));
+        let story = self.shown_story().cloned();
+        let is_held = self.is_held() || self.concluding_story().is_some();
+        let is_paused = is_held || !self.is_in_motion();
+        let marked = match self.timeline.run().experiment() {
+            Some(experiment) if is_held => Some(result::marked_nodes(experiment, &self.shown_timeline().run().world)),
+            _ => None,
+        };
         let constant = Pace::constant(self.speed());
         let review = self.narrator.review.as_ref();
         let timeline = review.map_or(&self.timeline, |review| &review.timeline);
@@ -253,14 +272,7 @@ impl Player {
             Shot { is_awaiting_story: self.missing_story().is_some(), ..Shot::plain(&constant, timeline, is_paused) };
         if let Some(story) = &story {
             let clock = self.narrator.seconds(story, timeline.now());
-            shot = Shot {
-                pace: &story.pace,
-                clock,
-                story: Some(story),
-                proof: proof.as_ref(),
-                is_replay: review.is_some(),
-                ..shot
-            };
+            shot = Shot { pace: &story.pace, clock, story: Some(story), marked: marked.as_deref(), ..shot };
         }
         if review.is_some() {
             self.viewport.sync_cards(timeline);

@@ -202,9 +202,9 @@ impl Animation {
             copy.advance(hold, u64::MAX);
             copy
         });
-        let proof =
-            self.timeline.run().experiment().and_then(|experiment| result::proof(experiment, &shown.run().world));
-        let shot = Shot { story: Some(story), proof: proof.as_ref(), ..Shot::plain(&self.pace, shown, true) };
+        let experiment = self.timeline.run().experiment();
+        let marked = experiment.map(|own| result::marked_nodes(own, &shown.run().world)).unwrap_or_default();
+        let shot = Shot { story: Some(story), marked: Some(&marked), ..Shot::plain(&self.pace, shown, true) };
         self.composer.draw_shot(&self.timeline, Some(shown), &self.playback, &shot, &mut self.list);
     }
 }

@@ -8,7 +8,7 @@ use crate::player::queries::state_view;
 use crate::player::queries::step_panels::{PanelPlace, StepPanels};
 use crate::scene::{Anchor, ColorRole, DisplayList, Layer, Pen, Point, Target, Text, View, shorten, text_width};
 use crate::sim::{NodeId, format_time};
-use crate::story::Pace;
+use crate::story::{Pace, Story};
 use crate::timeline::Timeline;
 use crate::views::{self, Rect, ViewKind};
 
@@ -138,16 +138,16 @@ impl ImageComposer {
         }
         if let Some(area) = side {
             clear_area(&mut list.over, area);
-            views::state(&self.panels(latest, held), area, None, &mut list.over, &mut Vec::new());
+            views::state(&self.panels(latest, held, held.and(shot.story)), area, None, &mut list.over, &mut Vec::new());
         }
         self.draw_footer(timeline, &mut list.over);
     }
 
     /// Returns the state view's panels.
-    fn panels(&self, timeline: &Timeline, shown: Option<&Timeline>) -> Vec<Panel> {
+    fn panels(&self, timeline: &Timeline, shown: Option<&Timeline>, story: Option<&Story>) -> Vec<Panel> {
         let Some((_, hidden)) = &self.guided else { return state_view::panels(timeline, self.selected) };
         let has_cards = self.viewport.has_cards() && self.subject != Some(ViewKind::State);
-        StepPanels { timeline, shown, selected: self.selected, hidden, has_cards }.build()
+        StepPanels { timeline, shown, story, selected: self.selected, hidden, has_cards }.build()
     }
 
     pub fn draw_footer(&self, timeline: &Timeline, layer: &mut Layer) {
@@ -173,9 +173,10 @@ pub(super) fn split_areas(
     place: Option<PanelPlace>,
 ) -> (Rect, Option<Rect>) {
     let area = Rect::from_size((width, height - FOOTER_HEIGHT));
-    let is_wide = width >= height && (place.is_none() || width >= NARROW_WIDTH);
+    let is_narrow = width < height || place.is_some() && width < NARROW_WIDTH;
+    let is_wide = !place.map_or(is_narrow, |place| place.is_below(is_narrow));
     let default = if is_wide { CANVAS_WIDTH_SHARE } else { CANVAS_HEIGHT_SHARE };
-    let canvas_share = place.map_or(default, |place| 1.0 - place.share(!is_wide));
+    let canvas_share = place.map_or(default, |place| 1.0 - place.share(is_narrow));
     match subject {
         Some(ViewKind::State) => (area, Some(area)),
         Some(ViewKind::Both) if is_wide && place == Some(PanelPlace::Center) => {

@@ -135,7 +135,7 @@ fn result(player: &Player, experiment: &Experiment, outcome: &Outcome) -> Result
     let (step, attempt) = (experiment.step(), &player.guide().attempt);
     let has_failed_seed = attempt.trials.as_ref().is_some_and(|trials| trials.failed_seed().is_some());
     let is_expected = outcome.is_expected && !has_failed_seed;
-    let describe = |action: &SimAction| action.describe_for(player.timeline().document());
+    let describe = |action: &SimAction| action.narrate(player.timeline().document(), &player.timeline().run().world);
     let others = experiment.other_actions().iter().map(describe).collect::<Vec<_>>().join("; ");
     let remark = match (&step.challenge, others.is_empty()) {
         (Some(_), false) => {
@@ -144,10 +144,8 @@ fn result(player: &Player, experiment: &Experiment, outcome: &Outcome) -> Result
         (Some(_), _) if has_failed_seed => {
             Some("It worked in this run, but it fails with other random choices.".to_owned())
         }
-        (Some(_), _) if is_expected && attempt.is_watching => Some(tr!("One solution: {}.", describe_solution(player))),
-        (Some(_), _) if is_expected && step.is_fix() => {
-            Some(tr!("Solved, here and in {TRIAL_COUNT} more runs: {}.", describe_solution(player)))
-        }
+        (Some(_), _) if is_expected && attempt.is_watching => Some(tr!("This is one solution.")),
+        (Some(_), _) if is_expected && step.is_fix() => Some(tr!("Solved, here and in {TRIAL_COUNT} more runs.")),
         (Some(_), _) => Some(if is_expected { "Solved." } else { "Not yet." }.to_owned()),
         (None, false) if experiment.is_off_script() => Some(tr!("You tried something else: {others}.")),
         (None, false) => Some(tr!("This run also includes what else you did: {others}.")),
@@ -171,26 +169,16 @@ fn result(player: &Player, experiment: &Experiment, outcome: &Outcome) -> Result
     }
 }
 
-/// Lists the parameter values of a fix, or else the actions that the run's reader took.
-fn describe_solution(player: &Player) -> String {
-    let timeline = player.timeline();
-    let actions: Vec<SimAction> = match player.guided_step().is_some_and(LessonStep::is_fix) {
-        true => {
-            timeline.step_parameter_values().into_iter().map(|(dial, value)| SimAction::Dial { dial, value }).collect()
-        }
-        false => timeline.reader_actions().iter().map(|timed| timed.act.clone()).collect(),
-    };
-    actions.iter().map(|action| action.describe_for(timeline.document())).collect::<Vec<_>>().join("; ")
-}
-
 /// Returns the goals that the latest attempt at a challenge has missed, as sentences.
 #[cfg(any(target_arch = "wasm32", test))]
 pub(crate) fn missed_goals(player: &Player) -> Vec<String> {
-    let goals = player.timeline().run().experiment().map(crate::player::queries::result::goals).unwrap_or_default();
-    let missed = goals
-        .into_iter()
-        .filter_map(|readout| Some((readout.goal.filter(|goal| !goal.is_met)?, readout.label, readout.value)));
-    missed.map(|(goal, label, value)| tr!("{label}: {value} (goal: {})", goal.target)).collect()
+    let Some(experiment) = player.timeline().run().experiment() else { return Vec::new() };
+    let mut missed = Vec::new();
+    for goal in crate::player::queries::goals::goals(experiment).into_iter().filter(|goal| !goal.is_met) {
+        let (label, value) = (goal.label, goal.value);
+        missed.push(tr!("{label}: {value} (goal: {})", goal.target));
+    }
+    missed
 }
 
 /// Returns the parameters that the open step shows, in its order.

@@ -25,6 +25,8 @@ pub struct Guide {
 pub struct Attempt {
     pub guess: Option<usize>,
     pub hint_count: usize,
+    /// The number of tests of a fix that the reader has watched to the end in this step.
+    pub earlier_tests: usize,
     pub runner: ScriptRunner,
     /// When the step pauses the run for the reader's action.
     pub pause_at: Option<Time>,

@@ -10,6 +10,8 @@ pub mod error_chart;
 pub mod evidence;
 pub mod explanation;
 mod finished_requests;
+#[cfg(any(target_arch = "wasm32", test))]
+pub mod goals;
 pub mod growth;
 pub mod hidden_lines;
 pub mod incident;

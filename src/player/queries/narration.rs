@@ -3,19 +3,15 @@
 use crate::model::state::{Hue, format_duration, message_hue};
 use crate::model::{MessageRole, World};
 use crate::scene::{
-    ColorRole, FAMILIES, Followed, Footer, KeyEntry, Layout, MIN_DOT_SECONDS, Narration, Pin, Stream, is_reply,
-    progress, reading_seconds,
+    ColorRole, FAMILIES, Followed, Footer, FooterCaption, KeyEntry, Layout, MIN_DOT_SECONDS, Narration, Pin, Stream,
+    is_reply, progress, reading_seconds,
 };
 use crate::sim::{CompactSort, Micros, NodeId, SortedMap, Time};
 use crate::story::{Caption, Hop, Pace, PathPart, Place, Spent, Story};
 use crate::timeline::Timeline;
 
-use super::result::Proof;
-
 /// How long a node is highlighted after a change, in seconds.
 const CHANGE_SECONDS: f64 = 0.7;
-/// How long a caption stays after it has been read, unless others replace it.
-const CAPTION_LINGER_SECONDS: f64 = 2.5;
 /// A fast message adds to its flow gradually, and is forgotten after this long, in seconds.
 const STREAM_RISE_SECONDS: f64 = 0.25;
 const STREAM_SECONDS: f64 = 1.5;
@@ -33,9 +29,8 @@ pub struct Shot<'a> {
     /// The seconds of playback, by that pace.
     pub clock: f64,
     pub story: Option<&'a Story>,
-    /// What the result points out, if the picture is held at its evidence.
-    pub proof: Option<&'a Proof>,
-    pub is_replay: bool,
+    /// The nodes that the result marks, if the picture is held at its evidence.
+    pub marked: Option<&'a [NodeId]>,
     pub is_paused: bool,
     /// Whether a story is about to take over. A label that appeared now would be gone at once.
     pub is_awaiting_story: bool,
@@ -48,8 +43,7 @@ impl<'a> Shot<'a> {
             pace,
             clock: pace.seconds_at(timeline.now()),
             story: None,
-            proof: None,
-            is_replay: false,
+            marked: None,
             is_paused,
             is_awaiting_story: false,
         }
@@ -68,14 +62,22 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
         Narration { clock: shot.clock, is_narrated: shot.is_awaiting_story, footer, ..Narration::default() };
     let Some(story) = shot.story else { return narration };
     let now = world.now();
-    if let Some(proof) = shot.proof {
+    let captions =
+        story.captions.iter().map(|caption| FooterCaption { text: &caption.text, is_fault: caption.is_fault });
+    narration.footer.captions = captions.collect();
+    if let Some(marked) = shot.marked {
         narration.is_narrated = true;
-        narration.pins = story.evidence().flat_map(pins).collect();
-        narration.marked.clone_from(&proof.marked);
-        narration.footer.readouts.clone_from(&proof.readouts);
-        let last = story.evidence().last();
-        narration.footer.captions.extend(last.map(|caption| (caption.number, &*caption.text, caption.is_fault)));
+        narration.is_held = true;
+        narration.marked = marked.to_vec();
+        narration.footer.begun = story.captions.len();
+        for event in story.evidence() {
+            add_pins(event, !event.is_outdated(now), &mut narration.pins);
+        }
         return narration;
+    }
+    narration.footer.begun = story.captions.partition_point(|caption| caption.at <= now);
+    for event in story.evidence().filter(|event| event.until <= now) {
+        add_pins(event, false, &mut narration.pins);
     }
     narration.footer.key.extend(story.traffic.iter().map(|traffic| KeyEntry {
         name: &traffic.name,
@@ -83,7 +85,8 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
         is_reply: traffic.is_reply,
     }));
     // At the very time of its send, a message may be yet to leave.
-    let has_left = |hop: &Hop| world.flight(hop.record).is_some() || hop.ended.is_some_and(|end| end <= now);
+    let has_left =
+        |hop: &Hop| hop.is_relayed || world.flight(hop.record).is_some() || hop.ended.is_some_and(|end| end <= now);
     let present = story.hops.iter().filter(|hop| hop.sent <= now && now < hop.handled && has_left(hop));
     narration.followed.extend(present.map(|hop| Followed {
         record: hop.record,
@@ -91,7 +94,7 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
         to: hop.to,
         message: &hop.message,
         label: &hop.label,
-        progress: world.flight(hop.record).map_or(1.0, |flight| progress(now, flight.sent, flight.due)),
+        progress: progress_of(hop, world),
         seconds_left: -shot.age(hop.handled),
     }));
     narration.is_narrated = !shot.is_paused || !narration.followed.is_empty();
@@ -106,29 +109,35 @@ pub fn narrate<'a>(world: &World, shot: &Shot<'a>, footer_height: f32) -> Narrat
             narration.waits.push((wait.node, name, 1.0 - progress(now, wait.set, wait.fired)));
         }
     }
-    let begun = &story.captions[..story.captions.partition_point(|caption| caption.at <= now)];
-    // What happened before the action is shown only by a replay.
-    let is_current = |caption: &&Caption| {
-        let is_lingering = shot.age(caption.at) < reading_seconds(&caption.text) + CAPTION_LINGER_SECONDS;
-        (is_lingering || story.path.is_some()) && (caption.at >= story.from || shot.is_replay)
-    };
-    let latest = begun[begun.len().saturating_sub(2)..].iter().filter(is_current);
-    narration.footer.captions.extend(latest.map(|caption| (caption.number, &*caption.text, caption.is_fault)));
     if let Some((start, parts)) = &story.path {
         add_path(&mut narration.footer, world, *start, parts);
     }
     narration
 }
 
-fn pins(caption: &Caption) -> impl Iterator<Item = Pin<'_>> {
-    caption.places.iter().map(|(place, label)| {
+fn progress_of(hop: &Hop, world: &World) -> f32 {
+    if hop.is_relayed {
+        return progress(world.now(), hop.sent, hop.ended.unwrap_or(hop.handled));
+    }
+    world.flight(hop.record).map_or(1.0, |flight| progress(world.now(), flight.sent, flight.due))
+}
+
+fn add_pins<'a>(event: &'a Caption, has_labels: bool, pins: &mut Vec<Pin<'a>>) {
+    for (place, label) in &event.places {
         let (from, to) = match *place {
             Place::Node(node) => (node, None),
             Place::Hop(from, to) | Place::Link(from, to) => (from, Some(to)),
         };
-        let is_hop = matches!(place, Place::Hop(..));
-        Pin { number: caption.number.unwrap_or_default(), from, to, is_hop, is_fault: caption.is_fault, label }
-    })
+        pins.push(Pin {
+            number: event.number.unwrap_or_default(),
+            from,
+            to,
+            is_hop: matches!(place, Place::Hop(..)),
+            is_fault: event.is_fault,
+            // A label that the sentence quotes would only repeat it.
+            label: if has_labels && !event.text.contains(label.as_str()) { label } else { "" },
+        });
+    }
 }
 
 fn spent_color(spent: Spent) -> ColorRole {

@@ -113,7 +113,7 @@ impl ChartFrame {
 
 /// Returns the range in which a guided step's charts show the time before, during and after the reader's action, and
 /// the moving window that suits it.
-fn experiment_range(timeline: &Timeline) -> Option<(Time, Time, Micros)> {
+pub fn experiment_range(timeline: &Timeline) -> Option<(Time, Time, Micros)> {
     let experiment = timeline.run().experiment()?;
     let (step, now) = (experiment.step(), timeline.now());
     let waits = step

@@ -4,9 +4,10 @@ use crate::model::state::{Band, Hue, Panel, PanelPriority, Plot, PlotMarks, Seri
 use crate::scenario::{LessonStep, Screen};
 use crate::scene::Target;
 use crate::sim::{Micros, Time};
+use crate::story::Story;
 use crate::timeline::Timeline;
 
-use super::small_charts::{ChartModel, charts};
+use super::small_charts::{ChartModel, charts, experiment_range};
 use super::state_view;
 
 /// The ID of a chart as a panel. A step names it by its title.
@@ -17,35 +18,56 @@ const LINE_HUES: [Hue; 5] = [Hue::Series(0), Hue::Series(3), Hue::Series(2), Hue
 /// The position of a step's panels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PanelPlace {
+    Below,
+    /// Below, as the step's subject.
+    LargeBelow,
     Beside,
     BesideCards,
     Center,
 }
 
 impl PanelPlace {
-    pub fn of(step: &LessonStep) -> PanelPlace {
-        match &step.story {
-            Some(story) if story.center.is_some() => PanelPlace::Center,
-            Some(story) if story.cards.is_some() => PanelPlace::BesideCards,
-            _ => PanelPlace::Beside,
+    /// What has a time axis goes below the canvas, where it is wide. A panel that only stands in for the cards does not
+    /// count, because whether it is needed depends on the place.
+    pub fn of(step: &LessonStep, panels: &[Panel]) -> PanelPlace {
+        let story = step.story.clone().unwrap_or_default();
+        let mut own = panels.iter().filter(|panel| Some(panel.id) != story.cards.as_deref()).peekable();
+        let has_view = step.screen.as_ref().is_some_and(|screen| screen.view.is_some());
+        let has_any = own.peek().is_some() || has_view;
+        let is_wide = |panel: &Panel| matches!(panel.widget, Widget::Plot(_) | Widget::Lanes(_) | Widget::Histogram(_));
+        if has_any && own.all(is_wide) && !story.beside {
+            return if story.center.is_some() || has_view { PanelPlace::LargeBelow } else { PanelPlace::Below };
         }
+        if story.center.is_some() {
+            return PanelPlace::Center;
+        }
+        if story.cards.is_some() { PanelPlace::BesideCards } else { PanelPlace::Beside }
     }
 
     /// Returns the class by which guided.css sizes the panels.
     pub fn class(self) -> &'static str {
         match self {
+            PanelPlace::Below => "under",
+            PanelPlace::LargeBelow => "under large",
             PanelPlace::Beside => "",
             PanelPlace::BesideCards => "beside-cards",
             PanelPlace::Center => "center",
         }
     }
 
-    /// Returns the share of the pictures' room that they get there: of the width, or on a phone of the height.
+    /// Returns whether the panels are below the canvas. On a phone, they always are.
+    pub fn is_below(self, is_narrow: bool) -> bool {
+        is_narrow || matches!(self, PanelPlace::Below | PanelPlace::LargeBelow)
+    }
+
+    /// Returns the share of the pictures' room that they get: of the height if they are below, and otherwise of the width.
     pub fn share(self, is_narrow: bool) -> f32 {
         let (wide, narrow) = match self {
-            PanelPlace::Beside => (0.38, 0.44),
-            PanelPlace::BesideCards => (0.315, 0.32),
-            PanelPlace::Center => (0.565, 0.545),
+            PanelPlace::Below => (0.3, 0.3),
+            PanelPlace::LargeBelow => (0.45, 0.4),
+            PanelPlace::Beside => (0.38, 0.36),
+            PanelPlace::BesideCards => (0.315, 0.3),
+            PanelPlace::Center => (0.565, 0.48),
         };
         if is_narrow { narrow } else { wide }
     }
@@ -55,6 +77,8 @@ pub struct StepPanels<'a> {
     pub timeline: &'a Timeline,
     /// The run at the moment that the canvas shows, if that is not the cursor. Plots still reach up to the cursor.
     pub shown: Option<&'a Timeline>,
+    /// The story of the result, once the canvas holds it.
+    pub story: Option<&'a Story>,
     pub selected: Option<Target>,
     /// The templates of the hidden groups.
     pub hidden: &'a [u32],
@@ -129,14 +153,31 @@ impl StepPanels<'_> {
 
     /// Labels the reader's actions on a plot, and adds what the step's story points out.
     fn add_marks(&self, panel: &mut Panel, step: &LessonStep) {
-        let Widget::Plot(plot) = &panel.widget else { return };
-        for timed in self.timeline.reader_actions().iter().filter(|timed| timed.at >= plot.from) {
-            if panel.bands.iter().all(|band| band.from != timed.at) {
-                let label = self.timeline.name_action(timed);
-                panel.bands.push(Band { from: timed.at, to: timed.at, label });
+        let Widget::Plot(plot) = &mut panel.widget else { return };
+        // All plots of a step show the time around its experiment, and no more.
+        if let Some((from, to, _)) = experiment_range(self.timeline)
+            && step.result.is_some()
+        {
+            plot.from = plot.from.max(from);
+            plot.to = plot.to.min(to).max(plot.from + Micros(1));
+            for series in &mut plot.series {
+                series.points.retain(|(at, _)| *at >= plot.from);
             }
+            panel.bands.retain(|band| band.to >= plot.from);
         }
         let story = step.story.clone().unwrap_or_default();
+        let is_as_scripted = self.timeline.run().experiment().is_some_and(|own| own.other_actions().is_empty());
+        for (index, moment) in self.timeline.reader_actions().chunk_by(|a, b| a.at == b.at).enumerate() {
+            let at = moment[0].at;
+            let label = match story.actions.get(index) {
+                Some(text) if is_as_scripted && !text.contains("{node}") => tr!("{}", text),
+                _ => self.timeline.narrate_action(&moment[0]),
+            };
+            if at >= plot.from && !label.is_empty() && panel.bands.iter().all(|band| band.from != at) {
+                panel.bands.push(Band { from: at, to: at, label });
+            }
+        }
+        let Widget::Plot(plot) = &panel.widget else { return };
         let lines = story.lines.iter().filter(|line| is_named(panel, &line.on));
         let lines = lines.filter_map(|line| Some((line.value().ok()?, line.label.clone()))).collect();
         let finished = self.timeline.run().experiment().filter(|experiment| experiment.outcome().is_some());
@@ -148,9 +189,9 @@ impl StepPanels<'_> {
             .flat_map(|series| &series.points)
             .filter(|(at, _)| since.is_some_and(|since| *at >= since));
         let peak = points.copied().reduce(|peak, point| if point.1 > peak.1 { point } else { peak });
-        let held_at = self.shown.map(Timeline::now).filter(|at| *at < self.timeline.now());
-        panel.marks = PlotMarks { lines, peak, held_at };
-        if finished.is_some() && panel.id == crate::model::state::LATENCY_PANEL {
+        let events = self.story.iter().flat_map(|story| story.evidence()).map(|event| (event.until, event.is_fault));
+        panel.marks = PlotMarks { lines, peak, events: events.collect() };
+        if step.result.is_some() && panel.id == crate::model::state::LATENCY_PANEL {
             // It covers another interval than the values of the result, and would read as a contradiction.
             panel.note.clear();
         }

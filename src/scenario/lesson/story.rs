@@ -11,7 +11,7 @@ schema! {
     pub struct StepStory {
         /// A subject, or a panel with a row per node, by ID. The nodes are drawn as cards that hold it.
         pub cards: Option<String> [silent],
-        /// The panel, chart or view of the screen that takes the middle. The canvas moves to its side.
+        /// The panel, chart or view of the screen that is the step's subject, and gets more room than the canvas.
         pub center: Option<String> [silent],
         /// What playback slows down for, most important first. Defaults to what the step measures and its action disturbs.
         pub follow: Vec<FollowRule> [silent],
@@ -19,16 +19,31 @@ schema! {
         pub events: Vec<String> [silent],
         /// Sentences for moments that no event describes. Each is shown, and listed as evidence, only if its moment occurs.
         pub captions: Vec<StoryCaption> [silent],
-        /// The moment that proves the result. Defaults to the first violation that the step counts, or else to the end.
+        /// The moment that proves the result. Defaults to the last numbered event.
         pub hold: Option<HoldRule> [silent],
         /// The nodes or groups that the result marks. Defaults to the nodes that its values are about.
         pub mark: Vec<String> [silent],
-        /// The label of each value in the picture, by its name. Defaults to what the value measures.
+        /// The label of each value that a challenge's goal names. Defaults to what the value measures.
         pub labels: SortedMap<String, String> [silent],
         /// Labeled horizontal lines on plots, such as a goal.
         pub lines: Vec<ReferenceLine> [silent],
         /// The plots whose highest value the result labels, by panel ID or chart title.
         pub peaks: Vec<String> [silent],
+        /// A sentence for each moment at which the script acts, in order. `{node}` is the name of its node. An empty one
+        /// leaves that moment out of the evidence.
+        pub actions: Vec<String> [silent],
+        /// Sentences about messages, in the order of their sends. Each is followed, and drawn as a numbered arrow.
+        pub arrows: Vec<StoryArrow> [silent],
+        /// What readers see in place of the name of a node, or of the prefix of a group.
+        pub names: SortedMap<String, String> [silent],
+        /// The nodes and groups of each column, from left to right, in place of the scenario's layout.
+        pub columns: Vec<Vec<String>> [silent],
+        /// Labeled outlines around nodes, such as a rack.
+        pub frames: Vec<StoryFrame> [silent],
+        /// Hidden groups that only pass messages on. A message through one is drawn from its sender to its receiver.
+        pub relays: Vec<String> [silent],
+        /// Whether plots go beside the canvas instead of below it, for nodes that need the height.
+        pub beside: bool [silent],
     }
 }
 
@@ -102,6 +117,41 @@ schema! {
 }
 
 schema! {
+    /// A sentence about a message. The other copies of a broadcast, and replies that cross together, share its number.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct StoryArrow {
+        /// The type of message, such as `RequestVote`. The first that `follow` matches is preferred.
+        pub message: String,
+        /// The node or group that sends it.
+        pub from: Option<String> [silent],
+        /// The node or group that receives it.
+        pub to: Option<String> [silent],
+        /// Whether it is a message that is lost.
+        pub lost: bool [silent],
+        /// Whether it must belong to the same request as the arrow before it.
+        pub continues: bool [silent],
+        /// The sentence, without a full stop. `{from}` and `{to}` are the names of its ends, and `{label}` is what it
+        /// carries, in quotation marks.
+        pub text: String,
+    }
+}
+
+schema! {
+    /// An outline around nodes.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct StoryFrame {
+        /// The nodes, groups or zones inside it.
+        pub nodes: Vec<String>,
+        /// Its title.
+        pub label: String,
+        /// Whether it is drawn as a rack.
+        pub rack: bool [silent],
+    }
+}
+
+schema! {
     /// A horizontal line on a plot.
     #[derive(Clone, Debug, PartialEq)]
     #[non_exhaustive]
@@ -117,9 +167,16 @@ schema! {
 
 impl StepStory {
     /// Returns the texts that the picture shows.
-    pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
-        let captions = self.captions.iter().map(|caption| &caption.text);
-        self.labels.values().chain(self.lines.iter().map(|line| &line.label)).chain(captions).map(String::as_str)
+    pub(crate) fn texts(&self) -> Vec<&str> {
+        let mut texts: Vec<&str> = Vec::new();
+        texts.extend(self.labels.values().map(String::as_str));
+        texts.extend(self.lines.iter().map(|line| &*line.label));
+        texts.extend(self.frames.iter().map(|frame| &*frame.label));
+        texts.extend(self.actions.iter().map(String::as_str));
+        texts.extend(self.arrows.iter().map(|arrow| &*arrow.text));
+        texts.extend(self.captions.iter().map(|caption| &*caption.text));
+        texts.retain(|text| !text.is_empty());
+        texts
     }
 }
 

@@ -47,6 +47,11 @@ crate::choice! {
 keyword_schema!(LessonTool);
 
 impl LessonTool {
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn is_for_link(self) -> bool {
+        matches!(self, LessonTool::Cut | LessonTool::Hold | LessonTool::Loss)
+    }
+
     /// Returns the tool that performs an action, if one does. No tool acts on a whole group, except to add to it.
     pub(crate) fn of(action: &SimAction, world: &World) -> Option<LessonTool> {
         use SimAction as A;

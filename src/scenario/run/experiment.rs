@@ -275,7 +275,10 @@ fn step_of(document: &Document, index: usize) -> &LessonStep {
 impl Run {
     /// Drops the experiment. It only observes, so the run continues as it would have.
     pub(crate) fn end_experiment(&mut self) {
-        self.experiment = None;
+        let Some(experiment) = self.experiment.take() else { return };
+        if self.document.display_names_in(experiment.step()).is_some() {
+            self.world.rename(self.document.display_names());
+        }
     }
 
     /// Observes the experiment of a guided step, if the document has that step. Call it before the run's first step.
@@ -290,6 +293,9 @@ impl Run {
                     self.metrics.track_percentiles(name);
                 }
             });
+        }
+        if let Some(names) = self.document.display_names_in(step) {
+            self.world.rename(names);
         }
         self.experiment = Some(Box::new(Experiment {
             document: self.document.clone(),

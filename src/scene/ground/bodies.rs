@@ -5,7 +5,7 @@ use crate::model::{Icon, Node};
 use crate::scene::context::{MAX_DETAILED, Scene};
 use crate::scene::geometry::Point;
 use crate::scene::glyph::{self, Sprite};
-use crate::scene::layer::{Dash, Layer, Pen, Text};
+use crate::scene::layer::{Dash, Layer, MIN_TEXT_SIZE, Pen, Text};
 use crate::scene::text::{bold_factor, text_width};
 use crate::scene::theme::ColorRole;
 use crate::sim::Status;
@@ -14,7 +14,7 @@ use crate::sim::Status;
 const MIN_TWO_LINE_HALF_WIDTH: f32 = 16.0;
 /// Below this scale, a node is a plain dot.
 const MIN_SHAPE_SCALE: f32 = 0.28;
-/// The smallest font size of a badge's value.
+/// The smallest font size of a badge's value outside a lesson, where nodes can be many and small.
 const MIN_VALUE_SIZE: f32 = 8.0;
 /// A node is drawn as slow from this slowdown on, in thousandths.
 pub(in crate::scene) const MIN_SLOWDOWN: u32 = 1001;
@@ -23,7 +23,8 @@ pub(in crate::scene) const MIN_SLOWDOWN: u32 = 1001;
 pub(super) fn value_size(scene: &Scene, sprite: &Sprite, badge: &Badge) -> Option<f32> {
     let half = scene.half_size(sprite).0;
     let unit_width = text_width(&badge.value, bold_factor(600));
-    let size = (half * 0.46).max(9.0).min(1.62 * half / unit_width.max(1.0)).max(MIN_VALUE_SIZE);
+    let smallest = if scene.layout.focus().is_step { MIN_TEXT_SIZE } else { MIN_VALUE_SIZE };
+    let size = (half * 0.46).max(9.0).min(1.62 * half / unit_width.max(1.0)).max(smallest);
     let fits = !badge.value.is_empty()
         && size * unit_width <= 2.0 * half
         && size <= 1.4 * half
@@ -57,13 +58,14 @@ pub(super) fn draw_body(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node:
     if let Some(half) = sprite.card {
         let (fill, pen) = match status {
             Status::Up if is_degraded(node) => (tint, Pen::new(ColorRole::Warn, 3.5)),
+            Status::Up if sprite.is_phone => (ColorRole::Paper, Pen::new(ColorRole::Text, 2.0)),
             Status::Up => (tint, Pen::new(color, if solid { 3.5 } else { 2.0 })),
             Status::Starting => (ColorRole::Paper, Pen::new(color, 2.0).dash(Dash::Dotted)),
             Status::Paused | Status::Crashed => {
                 (ColorRole::DownFill, Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed))
             }
         };
-        glyph::draw_card(layer, sprite.at, half, 0.0, Some(fill), pen);
+        glyph::draw_card(layer, sprite, half, 0.0, Some(fill), pen);
         if status == Status::Crashed {
             let at = sprite.at.offset(half.x, half.y, -1.0);
             layer.circle(at, 9.5, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Warn, 1.5)));

@@ -4,12 +4,12 @@ use crate::scene::context::Scene;
 use crate::scene::fit::HEADING_GAP;
 use crate::scene::geometry::Point;
 use crate::scene::glyph::STAR_REACH;
-use crate::scene::layer::Text;
+use crate::scene::layer::{MIN_TEXT_SIZE, Text};
 use crate::scene::layout::{HEADING_OFFSET, Heading};
 use crate::scene::text::text_width;
 use crate::scene::theme::ColorRole;
 
-pub(super) const HEADING_SIZE: f32 = 11.0;
+pub(super) const HEADING_SIZE: f32 = MIN_TEXT_SIZE;
 /// Headings are hidden below this scale.
 const MIN_SCALE: f32 = 0.5;
 /// The maximum horizontal distance from a heading to its tier's nearest node, in world units: half the tier spacing.

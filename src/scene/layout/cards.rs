@@ -9,8 +9,11 @@ use super::{Footprint, Layout};
 /// The widths that are tried, and the lowest card, in pixels.
 const WIDTHS: [f32; 7] = [230.0, 200.0, 172.0, 148.0, 128.0, 110.0, 92.0];
 const MIN_HEIGHT: f32 = 44.0;
+/// The widest phone, and the widest other card on a canvas with phones.
+const MAX_PHONE_WIDTH: f32 = 172.0;
+const MAX_BOX_BESIDE_PHONES: f32 = 140.0;
 /// The shares of the preferred height that are tried.
-const HEIGHT_SHARES: [f32; 7] = [1.25, 1.0, 0.85, 0.72, 0.6, 0.48, 0.36];
+const HEIGHT_SHARES: [f32; 9] = [1.25, 1.0, 0.85, 0.75, 0.67, 0.6, 0.54, 0.46, 0.36];
 /// The gap between shapes in different rows or columns, as a share of the canvas, and its limits in pixels.
 const LINK_SHARE: f32 = 0.14;
 const LINK_LENGTHS: (f32, f32) = (26.0, 120.0);
@@ -27,8 +30,14 @@ const MAX_SHAPES: usize = 24;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct CardGroups {
     pub templates: Vec<u32>,
-    /// The height that their contents need, in pixels.
+    /// Those among them whose cards have the shape of a phone.
+    pub phones: Vec<u32>,
+    /// Those whose nodes show no timer, and no star.
+    pub without_timer: Vec<u32>,
+    pub without_star: Vec<u32>,
+    /// The height that the contents of the highest need, and of the highest that is no phone, in pixels.
     pub height: f32,
+    pub box_height: f32,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -43,11 +52,15 @@ pub(super) struct Cards {
 impl Layout {
     /// Returns half the width and the height of the cards of a group, in pixels, if it is drawn as cards.
     pub(crate) fn card_half_size(&self, template: u32) -> Option<Point> {
-        self.cards.half_size.filter(|_| self.cards.groups.templates.contains(&template))
-    }
-
-    pub(in crate::scene) fn card_size(&self) -> Option<Point> {
-        self.cards.half_size
+        let groups = &self.cards.groups;
+        if !groups.templates.contains(&template) {
+            return None;
+        }
+        let half = self.cards.half_size?;
+        if groups.phones.is_empty() || groups.phones.contains(&template) {
+            return Some(half);
+        }
+        Some(Point::new(half.x.min(MAX_BOX_BESIDE_PHONES * 0.5), half.y.min(groups.box_height * 0.5)))
     }
 
     pub(crate) fn has_cards(&self) -> bool {
@@ -77,7 +90,8 @@ impl Layout {
     fn largest_cards(&mut self, view: &View, room: Point, link_share: f32) -> Option<Point> {
         let preferred = self.cards.groups.height;
         let mut best: Option<(Point, f32)> = None;
-        for width in WIDTHS {
+        let widest = if self.cards.groups.phones.is_empty() { f32::MAX } else { MAX_PHONE_WIDTH };
+        for width in WIDTHS.into_iter().filter(|width| *width <= widest) {
             let heights = HEIGHT_SHARES.into_iter().map(|share| (preferred * share).max(MIN_HEIGHT));
             let fitting = heights.map(|height| Point::new(width * 0.5, height * 0.5)).find(|half| {
                 self.cards.half_size = Some(*half);

@@ -21,6 +21,21 @@ pub(crate) struct Focus {
     pub departed: Vec<(NodeId, u32)>,
     /// The groups that keep a free place after their last member. The layout must respace.
     pub openings: Vec<u32>,
+    /// Whether it is the picture of a lesson step.
+    pub is_step: bool,
+    /// The names of the nodes and groups in each column. If there are any, they replace the plan's layout.
+    pub columns: Vec<Vec<String>>,
+    pub frames: Vec<Frame>,
+    /// The hidden groups through which links are drawn.
+    pub relays: Vec<u32>,
+}
+
+/// A labeled outline around named nodes and groups.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Frame {
+    pub nodes: Vec<String>,
+    pub label: String,
+    pub is_rack: bool,
 }
 
 /// A design stacks a group with more replicas than this, and all groups once it has more nodes than that.

@@ -30,6 +30,17 @@ impl<P: Payload> World<P> {
         World { display_names: Rc::new(names), ..self }
     }
 
+    /// Replaces the display names, also of the nodes that have been placed.
+    pub(crate) fn rename(&mut self, names: DisplayNames) {
+        for (index, label) in Rc::make_mut(&mut self.names).iter_mut().enumerate() {
+            label.name = Rc::from(names.of_node(&label.released));
+            if let Some(Some(node)) = self.nodes.get_mut(index) {
+                Rc::make_mut(node).name = label.name.clone();
+            }
+        }
+        self.display_names = Rc::new(names);
+    }
+
     /// Returns the name of a node in digests, links and JSON, even a removed one, or `?` for an unknown ID.
     pub(crate) fn released_name(&self, id: NodeId) -> &str {
         self.names.get(id.0 as usize).map_or("?", |label| &label.released)
@@ -43,7 +54,8 @@ impl<P: Payload> World<P> {
     /// is one that covers a node as a released name, so that adding a display name never changes what a link means.
     pub(crate) fn to_released<'a>(&'a self, target: &'a str) -> &'a str {
         let labels = &self.names[..self.nodes.len()];
-        if self.display_names.nodes.is_empty() || labels.iter().any(|label| self.covers(target, label)) {
+        let has_display_names = !self.display_names.nodes.is_empty() || !self.display_names.characters.is_empty();
+        if !has_display_names || labels.iter().any(|label| self.covers(target, label)) {
             return target;
         }
         if let Some(label) = labels.iter().find(|label| *label.name == *target) {

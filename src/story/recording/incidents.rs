@@ -48,6 +48,12 @@ pub(crate) struct Incident {
     pub is_fault: bool,
 }
 
+impl Incident {
+    pub fn is_action(&self) -> bool {
+        matches!(self.kind, IncidentKind::Action | IncidentKind::Setting)
+    }
+}
+
 fn is_fault(kind: &RecordKind) -> bool {
     use RecordKind as R;
     matches!(
@@ -150,15 +156,15 @@ impl Recording {
         });
     }
 
-    /// Makes the first record of an action an incident. A crash keeps its own sentence.
-    pub fn note_action(&mut self, records: &[Record], description: String, kind: IncidentKind) {
+    /// Makes the first record of an action an incident, in place of the crashes and restarts that the action makes.
+    pub fn note_action(&mut self, records: &[Record], text: String, kind: IncidentKind) {
         let Some(first) = records.first() else { return };
-        let faults = self.incidents.iter().rposition(|incident| incident.record < first.id).map_or(0, |last| last + 1);
-        let mut own = self
-            .incidents
-            .extract_if(faults.., |incident| matches!(incident.kind, IncidentKind::Fault | IncidentKind::Recovery))
-            .collect::<Vec<_>>();
-        let text = own.pop().filter(|_| own.is_empty()).map_or(description, |fault| fault.text);
+        let is_own = |incident: &Incident| {
+            incident.record >= first.id && matches!(incident.kind, IncidentKind::Fault | IncidentKind::Recovery)
+        };
+        self.incidents.retain(|incident| !is_own(incident));
+        let position =
+            self.incidents.iter().rposition(|incident| incident.record < first.id).map_or(0, |last| last + 1);
         let is_one_link = records.iter().filter(|record| record.what.link_to().is_some()).count() <= 2;
         let incident = Incident {
             at: first.at,
@@ -170,6 +176,6 @@ impl Recording {
             name: kind_name(&first.what).into(),
             text,
         };
-        self.incidents.insert(faults, incident);
+        self.incidents.insert(position, incident);
     }
 }

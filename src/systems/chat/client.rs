@@ -17,8 +17,10 @@ use crate::sim::{
 
 use super::protocol::{self, RejectReason};
 
+mod dialogue;
 mod texts;
 
+use dialogue::DIALOGUE;
 use texts::TEXTS;
 
 const RETRY_CONNECT_TIMER: TimerKind = TimerKind::named("retry connect");
@@ -55,6 +57,8 @@ crate::config! { /// Chat client settings.
         later:
         /// Count of manually sent messages. Increasing it sends one message immediately.
         extra: u32 = 0, in 0, 1000000;
+        /// Whether two clients take turns in one dialogue. Each then writes 1 / `rate` seconds after the other's message appears.
+        dialogue: bool = false;
     }
 }
 
@@ -247,11 +251,29 @@ impl Client {
 
     fn schedule_write(cx: &mut Context<Self>) {
         let rate = cx.config().rate;
-        schedule_poisson(cx, Timer::Write, rate);
+        if !cx.config().dialogue {
+            schedule_poisson(cx, Timer::Write, rate);
+        }
+    }
+
+    /// Lets the user of a dialogue write the next line, if it is theirs. The client with the lower ID starts.
+    fn take_turn(&self, cx: &mut Context<Self>) {
+        let ClientConfig { dialogue, rate, conversations, .. } = *cx.config();
+        let speaker = u64::from(cx.id().0 / conversations);
+        if dialogue && rate > 0.0 && self.last_seq.unwrap_or(0) % 2 == speaker % 2 {
+            cx.set(Timer::Write, Micros::from_f64(1e6 / rate));
+        }
+    }
+
+    fn next_text(&self, cx: &mut Context<Self>) -> &'static &'static str {
+        if cx.config().dialogue {
+            return &DIALOGUE[self.last_seq.unwrap_or(0) as usize % DIALOGUE.len()];
+        }
+        &TEXTS[cx.load_rng().below(TEXTS.len() as u64) as usize]
     }
 
     fn write_message(&mut self, cx: &mut Context<Self>) {
-        let text = &TEXTS[cx.load_rng().below(TEXTS.len() as u64) as usize];
+        let text = self.next_text(cx);
         Client::schedule_write(cx);
         // Measure the span of message numbers, not the count: one late acknowledgment holds back the rest, as it does
         // in the history's deduplication window.
@@ -447,6 +469,9 @@ impl Component for Client {
             extra: SkipIfDefault(cx.config().extra),
         };
         Client::schedule_write(cx);
+        if client.outbox.is_empty() {
+            client.take_turn(cx);
+        }
         client.connect(cx);
         client
     }
@@ -495,6 +520,7 @@ impl Component for Client {
                 }
                 if post.author() != cx.id() {
                     cx.measure("delivery", cx.now().since(post.written).0);
+                    self.take_turn(cx);
                 }
                 cx.measure("shown", 1);
                 self.screen.push((seq, post.text.clone()));

@@ -37,7 +37,6 @@ pub(super) const SYSTEM: System = System {
         (
             3,
             KindInfo::of::<sender::Sender>()
-                .with_icon(Icon::Send)
                 .with_standard_names(&[("returns", "release_connection")])
                 .with_retry_timers(sender::RETRY_TIMERS),
         ),

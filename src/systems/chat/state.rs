@@ -87,7 +87,7 @@ pub(super) fn lost_messages(scope: &Scope) -> Vec<ItemId> {
     undisplayed.into_iter().rev().take(16).filter(|item| !scope.world.carries(*item)).collect()
 }
 
-fn stored_post<'a>(scope: &Scope<'a>, conversation: u32, seq: u64) -> Option<&'a Post> {
+pub(super) fn stored_post<'a>(scope: &Scope<'a>, conversation: u32, seq: u64) -> Option<&'a Post> {
     scope.world.nodes().find_map(|(_, node)| match node.component::<Database>() {
         Some((.., disk)) => disk.logs.get(conversation)?.get(seq),
         None => raft::state::applied_post(node, conversation, seq),

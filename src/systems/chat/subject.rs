@@ -1,46 +1,112 @@
 //! The chat as its users see it: their phones, and the text of each message on its way.
 
-use crate::common::post::author;
-use crate::model::state::{Bubble, Card, CardLine, Chip, Hue, Scope, Subject};
-use crate::model::{Event, Message};
-use crate::sim::{ItemId, NodeId};
+use crate::common::post::{Post, author};
+use crate::model::state::{Bubble, Card, CardLine, Chip, Fill, Hue, Scope, Subject, format_duration};
+use crate::model::{Event, Icon, Message};
+use crate::sim::{ItemId, Micros, NodeId};
+use crate::systems::raft;
 
+use super::delivery::Message as Delivery;
 use super::protocol::Message as Chat;
-use super::state::{Phone, all_phones, lost_messages, phones};
+use super::state::{Phone, all_phones, lost_messages, phones, stored_post};
 
 pub(super) const SUBJECTS: &[Subject] = &[
-    Subject { id: "phones", cards: |scope| cards(scope, phones(scope, &lost_messages(scope))), message, event },
+    Subject { id: "phones", cards: two_phones, message, event },
+    Subject { id: "phones-and-storage", cards: phones_and_storage, message, event },
     Subject { id: "all-phones", cards: |scope| cards(scope, all_phones(scope, &lost_messages(scope))), message, event },
 ];
 
+/// A phone says how long a message took from this time on.
+const NOTICEABLE_DELAY: Micros = Micros::secs(1);
+
+fn two_phones(scope: &Scope) -> Vec<Card> {
+    cards(scope, phones(scope, &lost_messages(scope)))
+}
+
+/// Adds the number of messages that each Raft server has stored, and says nothing of how they agree.
+fn phones_and_storage(scope: &Scope) -> Vec<Card> {
+    let mut cards = two_phones(scope);
+    for (id, stored) in raft::state::stored_posts(scope) {
+        let card = Card { hides_timer: true, hides_star: true, ..Card::new(id).picture(Icon::Database) };
+        cards.push(match stored {
+            Some(count) => card.note(tr_count!(count, "{} message", "{} messages"), Hue::Plain),
+            None => card,
+        });
+    }
+    cards
+}
+
 fn cards(scope: &Scope, phones: Vec<Phone>) -> Vec<Card> {
-    let card = |(screen, items): Phone| {
-        let card = Card::of_row(&screen.label, Vec::new())?;
-        let (earlier_items, earlier): (Vec<_>, Vec<_>) = scrolled_away(scope, card.node, &items).unzip();
-        let lines = earlier.into_iter().chain(screen.bubbles).map(CardLine::Bubble).collect();
-        let card = Card { lines, items: [earlier_items, items].concat(), ..card };
+    let mut cards = Vec::new();
+    for (screen, items) in phones {
+        let Some(mut card) = Card::of_row(&screen.label, Vec::new()) else { continue };
+        card.is_phone = true;
         // Being online is not worth a line.
-        Some(if card.hue == Hue::Good { card.note("", Hue::Plain) } else { card })
-    };
-    phones.into_iter().filter_map(card).collect()
+        if card.hue == Hue::Good {
+            card.note.clear();
+        }
+        let earlier = scrolled_away(scope, card.node, &items);
+        for (item, mut bubble) in earlier.into_iter().chain(items.into_iter().zip(screen.bubbles)) {
+            bubble.chip.text = tr!("{}", bubble.chip.text);
+            // A message needs a word only while something is wrong with it, or if it came late.
+            if bubble.chip.fill == Fill::Solid || !bubble.own && bubble.chip.hue != Hue::Bad {
+                bubble.status = item.and_then(|item| delay_note(scope, card.node, item)).unwrap_or_default();
+            }
+            card.lines.push(CardLine::Bubble(bubble));
+            card.items.push(item);
+        }
+        cards.push(card);
+    }
+    cards
+}
+
+/// Says how long a message took to appear on its reader's phone, if that is long.
+fn delay_note(scope: &Scope, reader: NodeId, message: ItemId) -> Option<String> {
+    if author(message) == reader {
+        return None;
+    }
+    for (at, node, event) in scope.events() {
+        if let Event::Shown { item, conversation, place, .. } = event
+            && (*item, node) == (message, reader)
+        {
+            let delay = at.since(stored_post(scope, *conversation, *place)?.written);
+            return (delay >= NOTICEABLE_DELAY).then(|| tr!("took {}", format_duration(delay)));
+        }
+    }
+    None
 }
 
 /// Returns the recent messages that a client no longer keeps on its screen. A card shows the one that is followed.
-fn scrolled_away(
-    scope: &Scope,
-    client: NodeId,
-    kept: &[Option<ItemId>],
-) -> impl Iterator<Item = (Option<ItemId>, Bubble)> {
-    scope.events().filter(move |(_, node, _)| *node == client).filter_map(move |(.., event)| {
-        let Event::Shown { item, text, .. } = event else { return None };
-        let own = author(*item) == client;
-        let chip = if own { Chip::solid(text, Hue::Series(0)) } else { Chip::light(text, Hue::Plain) };
-        (!kept.contains(&Some(*item))).then(|| (Some(*item), Bubble { chip, own, status: String::new() }))
-    })
+fn scrolled_away(scope: &Scope, client: NodeId, kept: &[Option<ItemId>]) -> Vec<(Option<ItemId>, Bubble)> {
+    let mut bubbles = Vec::new();
+    for (_, node, event) in scope.events() {
+        if let Event::Shown { item, text, .. } = event
+            && node == client
+            && !kept.contains(&Some(*item))
+        {
+            let own = author(*item) == client;
+            let chip = if own { Chip::solid(text, Hue::Series(0)) } else { Chip::light(text, Hue::Plain) };
+            bubbles.push((Some(*item), Bubble { chip, own, status: String::new() }));
+        }
+    }
+    bubbles
 }
 
-fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
-    matches!(message, Message::Chat(Chat::Accepted { .. })).then(|| tr!("acknowledged"))
+fn quote(post: &Post) -> String {
+    format!("“{}”", tr!("{}", post.text))
+}
+
+fn message(_: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<String> {
+    match message {
+        // A phone already shows its own message, and polls only in case it has missed one.
+        Message::Chat(Chat::Deliver { post, .. }) if post.author() == to => Some(String::new()),
+        Message::Chat(Chat::Fetch { .. }) | Message::Delivery(Delivery::Fetch { .. }) => Some(String::new()),
+        Message::Chat(Chat::History { page, .. }) if page.posts.is_empty() => Some(String::new()),
+        Message::Chat(Chat::Accepted { .. }) => Some(tr!("acknowledged")),
+        Message::Chat(Chat::Send { post, .. } | Chat::Deliver { post, .. }) => Some(quote(post)),
+        Message::Delivery(Delivery::Send { post, .. }) => Some(quote(post)),
+        _ => None,
+    }
 }
 
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {

@@ -111,3 +111,9 @@ pub(in crate::systems) fn applied_value(node: &Node, key: u32) -> Option<u64> {
 pub(in crate::systems) fn applied_post(node: &Node, conversation: u32, position: u64) -> Option<&Post> {
     node.component::<RaftNode>()?.0?.server.machine().board().logs().get(conversation)?.get(position)
 }
+
+/// Returns each Raft server with the number of chat messages that it has applied, if it is running.
+pub(in crate::systems) fn stored_posts(scope: &Scope) -> Vec<(crate::sim::NodeId, Option<u64>)> {
+    let stored = |raft: &Instance<RaftNode>| Some(raft.state?.server.machine().board().logs().total());
+    scope.all().iter().map(|raft| (raft.id, stored(raft))).collect()
+}

@@ -38,7 +38,7 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
     let layout =
         if comparing { Some("comparing") } else { (player.state_mode() == StateMode::Only).then_some("state-only") };
 
-    let place = player.guided_step().filter(|_| player.is_guided()).map(|step| PanelPlace::of(step).class());
+    let place = player.panel_place().map(PanelPlace::class);
 
     html! {
         <figure class="embed-figure">

@@ -1,16 +1,20 @@
 //! Fills the cards on the canvas with what their nodes hold.
 
-use crate::model::state::{Bar, Card, CardLine, Chip, Fill, Hue};
-use crate::scene::{Anchor, CardFrame, ColorRole, Layer, Pen, Point};
+mod lines;
+mod moves;
+mod phone;
+
+use crate::model::state::{Card, Picture};
+use crate::scene::{Anchor, CardFrame, ColorRole, DisplayList, MIN_TEXT_SIZE, Pen, Point};
 
 use super::painter::{Font, PanelPainter, Rect};
-use super::rows::draw_queue;
-use super::spatial::draw_bubble;
+use moves::PlacedChip;
 
 /// The heights of a card's parts at full size, in pixels.
 const TITLE: f32 = 24.0;
+const PICTURE: f32 = 64.0;
 const HEADLINE: f32 = 30.0;
-const NOTE: f32 = 19.0;
+const NOTE: f32 = 21.0;
 const LINE: f32 = 26.0;
 const PADDING: f32 = 5.0;
 /// A low card shrinks its parts to this share before it drops any.
@@ -18,54 +22,149 @@ const MIN_SCALE: f32 = 0.66;
 /// A card of this width enlarges them up to that share.
 const ROOMY_WIDTH: f32 = 170.0;
 const MAX_SCALE: f32 = 1.25;
-/// The number of bubbles that a screen has room for, and the most lines of any card.
-const SCREEN_LINES: usize = 6;
 const MAX_LINES: usize = 7;
+/// A lower picture is drawn beside the title instead.
+const MIN_PICTURE: f32 = 24.0;
 
 /// Returns the height in which a card shows all that it holds. It has room for a note, which comes and goes.
 pub(crate) fn card_height(card: &Card) -> f32 {
-    let is_screen = card.lines.iter().any(|line| matches!(line, CardLine::Bubble(_)));
-    let lines = if is_screen { SCREEN_LINES } else { card.lines.len().min(MAX_LINES) };
-    TITLE + if card.headline.is_empty() { 0.0 } else { HEADLINE } + NOTE + lines as f32 * LINE + PADDING
+    if card.is_phone { phone::HEIGHT } else { Parts::of(card, true).height() }
+}
+
+/// The parts of a card that are drawn.
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Parts {
+    has_picture: bool,
+    has_headline: bool,
+    has_note: bool,
+    lines: usize,
+}
+
+impl Parts {
+    fn of(card: &Card, has_note: bool) -> Parts {
+        Parts {
+            has_picture: card.picture.is_some(),
+            has_headline: !card.headline.is_empty(),
+            has_note,
+            lines: card.lines.len().min(MAX_LINES),
+        }
+    }
+
+    fn height(self) -> f32 {
+        let optional = [(self.has_picture, PICTURE), (self.has_headline, HEADLINE), (self.has_note, NOTE)];
+        let present: f32 = optional.iter().filter(|(is_present, _)| *is_present).map(|(_, height)| height).sum();
+        TITLE + present + self.lines as f32 * LINE + PADDING
+    }
+
+    /// Drops parts until the rest fits into a height: the picture, a note that reports no trouble, and then lines.
+    fn within(mut self, height: f32, is_note_urgent: bool) -> Parts {
+        let fits = |parts: Parts| parts.height() * MIN_SCALE <= height + 2.0;
+        if !fits(self) {
+            self.has_picture = false;
+        }
+        if !fits(self) && !is_note_urgent && (self.lines > 0 || self.has_headline) {
+            self.has_note = false;
+        }
+        while !fits(self) && self.lines > 1 {
+            self.lines -= 1;
+        }
+        // The outline of the card still shows the fault.
+        if !fits(self) && self.lines > 0 {
+            self.has_note = false;
+        }
+        if !fits(self) && self.has_headline {
+            self.lines = 0;
+        }
+        self
+    }
 }
 
 /// Writes a text in the largest font up to its own in which it fits.
 fn fit_text(painter: &mut PanelPainter, at: Point, anchor: Anchor, font: Font, width: f32, text: &str) -> bool {
-    const MIN_SIZE: f32 = 9.5;
-    let size = (font.size * width / font.width(text).max(1.0)).clamp(MIN_SIZE.min(font.size), font.size);
+    let size = (font.size * width / font.width(text).max(1.0)).min(font.size).max(MIN_TEXT_SIZE);
     painter.text(at, anchor, Font { size: (size * 2.0).floor() / 2.0, ..font }, width, text)
 }
 
-/// The `followed` line is outlined, and does not scroll away.
-pub(crate) fn draw_card(frame: &CardFrame, card: Option<&Card>, followed: Option<usize>, layer: &mut Layer) {
-    let area = Rect::centered_at(frame.at, 2.0 * frame.half_size.x, 2.0 * frame.half_size.y);
-    let hits = &mut Vec::new();
-    let painter = &mut PanelPainter::new(layer, hits, area.inset(-4.0, 0.0), None);
-    let empty = Card::new(frame.node);
-    let card = card.unwrap_or(&empty);
-    let (note, note_color) = match &frame.status {
+/// Takes a row from the top of an area.
+fn take_row(rest: &mut Rect, height: f32) -> Rect {
+    let row = Rect { height, ..*rest };
+    rest.y += height;
+    rest.height -= height;
+    row
+}
+
+/// Returns what a card says about its node's state. A fault comes before the card's own note.
+fn note_of<'a>(frame: &'a CardFrame, card: &'a Card) -> (&'a str, ColorRole) {
+    match &frame.status {
         Some((status, color)) if *color == ColorRole::WarnText || card.note.is_empty() => (status, *color),
         _ => (&card.note, ColorRole::text_for_hue(card.hue)),
-    };
-    let headline = if card.headline.is_empty() { 0.0 } else { HEADLINE };
-    let fixed = TITLE + headline + if note.is_empty() { 0.0 } else { NOTE } + PADDING;
-    let wanted =
-        fixed + card.lines.len().min(if card.headline.is_empty() { SCREEN_LINES } else { MAX_LINES }) as f32 * LINE;
-    let scale = (area.height / wanted).clamp(MIN_SCALE, if area.width >= ROOMY_WIDTH { MAX_SCALE } else { 1.0 });
-    let font = |size: f32, weight, color| Font { size: (size * scale.sqrt()).round(), weight, color, halo: false };
-    let mut rest = area.inset(if area.width < 120.0 { 4.0 } else { 8.0 }, PADDING * 0.5 * scale);
-    let take = |rest: &mut Rect, height: f32| {
-        let row = Rect { height: height * scale, ..*rest };
-        *rest = Rect { y: rest.y + row.height, height: rest.height - row.height, ..*rest };
-        row
-    };
-    let title = take(&mut rest, TITLE);
-    fit_text(painter, title.center(), Anchor::Middle, font(13.0, 600, ColorRole::Text), title.width, &frame.title);
-    if card.lines.is_empty() {
-        take(&mut rest, ((area.height / scale - wanted) * 0.5).max(0.0));
     }
-    if headline > 0.0 {
-        let row = take(&mut rest, HEADLINE);
+}
+
+/// What the cards of one frame have in common.
+pub(crate) struct CardContext<'a> {
+    pub cards: &'a [Card],
+    /// Returns the line of a card that shows the followed message. It is outlined, and does not scroll away.
+    pub followed: &'a dyn Fn(&Card) -> Option<usize>,
+    /// The seconds of playback, or `None` if nothing moves.
+    pub clock: Option<f64>,
+}
+
+/// Fills the frames in `list`.
+pub(crate) fn draw_cards(context: &CardContext, list: &mut DisplayList) {
+    let mut moving: Vec<PlacedChip> = Vec::new();
+    for frame in &mut list.cards {
+        let empty = Card::new(frame.node);
+        let card = context.cards.iter().find(|card| card.node == frame.node).unwrap_or(&empty);
+        let area = Rect::centered_at(frame.at, 2.0 * frame.half_size.x, 2.0 * frame.half_size.y);
+        let hits = &mut Vec::new();
+        let painter = &mut PanelPainter::new(&mut list.live, hits, area.inset(-4.0, 0.0), None);
+        let shown = if card.is_phone {
+            phone::draw(painter, area, frame, card, (context.followed)(card))
+        } else {
+            draw_card(painter, area, frame, card, &mut moving)
+        };
+        frame.lines = (shown, card.lines.len());
+    }
+    moves::draw(&moving, context.clock, list);
+}
+
+/// Returns the number of lines that it has room for.
+fn draw_card(
+    painter: &mut PanelPainter,
+    area: Rect,
+    frame: &CardFrame,
+    card: &Card,
+    moving: &mut Vec<PlacedChip>,
+) -> usize {
+    let (note, note_color) = note_of(frame, card);
+    let parts = Parts::of(card, !note.is_empty()).within(area.height, note_color == ColorRole::WarnText);
+    let max_scale = if area.width >= ROOMY_WIDTH { MAX_SCALE } else { 1.0 };
+    let scale = (area.height / parts.height()).clamp(MIN_SCALE, max_scale);
+    let font = |size: f32, weight, color| Font {
+        size: (size * scale.sqrt()).round().max(MIN_TEXT_SIZE),
+        weight,
+        color,
+        halo: false,
+    };
+    let mut rest = area.inset(if area.width < 120.0 { 4.0 } else { 8.0 }, PADDING * 0.5 * scale);
+    let spare = (area.height - parts.height() * scale).max(0.0);
+
+    let title = take_row(&mut rest, TITLE * scale);
+    let title_font = font(13.0, 600, ColorRole::Text);
+    fit_text(painter, title.center(), Anchor::Middle, title_font, title.width, &frame.title);
+    if let Some(picture) = card.picture {
+        let height = spare + if parts.has_picture { PICTURE * scale } else { 0.0 };
+        if height >= MIN_PICTURE {
+            draw_picture(painter, picture, take_row(&mut rest, height), frame);
+        } else if title_font.width(&frame.title) + 2.0 * title.height <= title.width {
+            draw_picture(painter, picture, title.slice_x(title.x, title.x + title.height), frame);
+        }
+    } else if card.lines.is_empty() {
+        take_row(&mut rest, spare * 0.5);
+    }
+    if parts.has_headline {
+        let row = take_row(&mut rest, HEADLINE * scale);
         let color = if frame.is_down { ColorRole::Muted } else { ColorRole::Text };
         fit_text(
             painter,
@@ -76,102 +175,50 @@ pub(crate) fn draw_card(frame: &CardFrame, card: Option<&Card>, followed: Option
             &card.headline,
         );
     }
-    // In a card with room for only one more row, the contents come before a note that reports no trouble.
-    let is_urgent = note_color == ColorRole::WarnText || card.lines.is_empty() || headline > 0.0;
-    if !note.is_empty() && (is_urgent || rest.height >= (NOTE + LINE) * scale - 2.0) {
-        rest.height -= NOTE * scale;
-        let at = Point::new(rest.center().x, rest.bottom() + NOTE * 0.5 * scale);
+    if parts.has_note {
+        let at = Point::new(rest.center().x, rest.bottom() - NOTE * 0.5 * scale);
         fit_text(painter, at, Anchor::Middle, font(12.5, 600, note_color), rest.width, note);
     }
-    let capacity = ((rest.height + 2.0) / (LINE * scale)).max(0.0) as usize;
-    let is_screen = matches!(card.lines.first(), Some(CardLine::Bubble(_)));
-    let skipped = if is_screen { card.lines.len().saturating_sub(capacity) } else { 0 };
-    if !is_screen && card.lines.len() > capacity {
+    for line in &card.lines[..parts.lines] {
+        let row = take_row(&mut rest, LINE * scale).inset(0.0, 1.5 * scale);
+        let mut chips = lines::draw(painter, row, font(12.5, 400, ColorRole::Text), line, frame.node);
+        if card.has_moving_chips {
+            moving.append(&mut chips);
+        }
+        for chip in &chips {
+            chip.draw(painter, chip.area);
+        }
+    }
+    if parts.lines < card.lines.len() {
         let at = Point::new(area.right() - 5.0, area.bottom() - 7.0);
         painter.text(at, Anchor::End, font(12.5, 600, ColorRole::Muted), f32::MAX, "…");
     }
-    for index in (skipped..card.lines.len()).take(capacity) {
-        let index = followed.filter(|followed| index == skipped && *followed < index).unwrap_or(index);
-        let (line, row) = (&card.lines[index], take(&mut rest, LINE).inset(0.0, 1.75 * scale));
-        if followed == Some(index) {
-            painter.rect(row.inset(-2.5, -1.75), 6.0, None, Some(Pen::new(ColorRole::Focus, 2.0)));
+    parts.lines
+}
+
+fn draw_picture(painter: &mut PanelPainter, picture: Picture, area: Rect, frame: &CardFrame) {
+    let side = area.height.min(area.width) * picture.size.clamp(0.0, 1.0);
+    let color = if frame.is_down { ColorRole::Line } else { frame.color };
+    let pen = Pen::new(color, (side / 22.0).clamp(1.25, 2.75));
+    picture.icon.draw_turned(painter.layer, area.center(), side, picture.turn, pen);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_low_card_drops_its_lines_last() {
+        let all = Parts { has_picture: true, has_headline: false, has_note: true, lines: 3 };
+        let no_picture = Parts { has_picture: false, ..all };
+        for (height, is_note_urgent, expected) in [
+            (140.0, false, all),
+            (90.0, false, no_picture),
+            (72.0, false, Parts { has_note: false, ..no_picture }),
+            (72.0, true, Parts { lines: 2, ..no_picture }),
+            (44.0, true, Parts { has_note: false, lines: 1, ..no_picture }),
+        ] {
+            assert_eq!(all.within(height, is_note_urgent), expected, "{height} px");
         }
-        let font = font(12.5, 400, ColorRole::Text);
-        match line {
-            CardLine::Chips(label, chips) => draw_chips(painter, row, font, label, chips),
-            CardLine::Item(chip, detail) => draw_item(painter, row, font, chip, detail),
-            CardLine::Gauge(bar) => draw_gauge(painter, row, font, bar),
-            CardLine::Bubble(bubble) => draw_bubble(painter, bubble, row),
-        }
     }
-}
-
-fn chip_font(chip: &Chip, font: Font) -> Font {
-    font.with_color(match (chip.fill, chip.hue) {
-        (Fill::Solid, _) => ColorRole::Paper,
-        (_, Hue::Bad) => ColorRole::WarnText,
-        _ => ColorRole::Text,
-    })
-}
-
-/// Draws a label and the last chips that fit.
-fn draw_chips(painter: &mut PanelPainter, row: Rect, font: Font, label: &str, chips: &[Chip]) {
-    const GAP: f32 = 2.0;
-    let muted = Font { size: font.size - 1.0, ..font.with_color(ColorRole::Muted) };
-    let label_width = if label.is_empty() { 0.0 } else { (muted.width(label) + 4.0).min(row.width * 0.5) };
-    fit_text(painter, row.at((0.0, 0.5)), Anchor::Start, muted, label_width - 2.0, label);
-    let room = row.width - label_width;
-    let width = |text: &str| (font.width(text) + 7.0).max(row.height * 0.9).min(room);
-    let is_short = chips.iter().map(|chip| width(&chip.text) + GAP).sum::<f32>() > room + GAP && chips.len() > 1;
-    let text =
-        |chip: &Chip| if is_short && !chip.short_text.is_empty() { chip.short_text.clone() } else { chip.text.clone() };
-    let total = |first: usize| chips[first..].iter().map(|chip| width(&text(chip)) + GAP).sum::<f32>() - GAP;
-    let ellipsis = |first: usize| if first > 0 { font.width("…") + GAP } else { 0.0 };
-    let first = (0..chips.len())
-        .find(|first| ellipsis(*first) + total(*first) <= room)
-        .unwrap_or(chips.len().saturating_sub(1));
-    let mut x = if label.is_empty() { row.x } else { row.right() - total(first) - ellipsis(first) };
-    if first > 0 && ellipsis(first) + total(first) <= room {
-        painter.text(Point::new(x, row.center().y), Anchor::Start, muted, f32::MAX, "…");
-        x += ellipsis(first);
-    }
-    for chip in &chips[first..] {
-        let cell = row.slice_x(x, x + width(&text(chip)));
-        painter.chip_box(cell, chip);
-        fit_text(painter, cell.center(), Anchor::Middle, chip_font(chip, font), cell.width - 2.0, &text(chip));
-        x = cell.right() + GAP;
-    }
-}
-
-fn draw_item(painter: &mut PanelPainter, row: Rect, font: Font, chip: &Chip, detail: &str) {
-    painter.chip_box(row, chip);
-    let (inner, font) = (row.inset(5.0, 0.0), chip_font(chip, font));
-    let small = Font { size: font.size - 1.5, ..font };
-    let name_width = font.width(&chip.text).min(inner.width - small.width(detail).min(inner.width * 0.45));
-    fit_text(painter, inner.at((0.0, 0.5)), Anchor::Start, font, name_width, &chip.text);
-    fit_text(painter, inner.at((1.0, 0.5)), Anchor::End, small, inner.width - name_width - 2.0, detail);
-}
-
-/// Draws a gauge's texts above its bar, or above its queue if requests are waiting.
-fn draw_gauge(painter: &mut PanelPainter, row: Rect, font: Font, bar: &Bar) {
-    let font = Font { size: font.size - 1.5, ..font };
-    let (text_row, track) = (
-        Rect { height: row.height * 0.62, ..row },
-        Rect { y: row.y + row.height * 0.68, height: row.height * 0.32, ..row },
-    );
-    let value_width = font.width(&bar.text).min(row.width * if bar.label.text.is_empty() { 1.0 } else { 0.62 });
-    let color = if bar.hue == Hue::Bad { ColorRole::WarnText } else { ColorRole::Text };
-    fit_text(painter, text_row.at((1.0, 0.5)), Anchor::End, font.with_color(color), value_width, &bar.text);
-    if let Some(waiting) = bar.queue.as_ref().filter(|waiting| !waiting.is_empty() && bar.label.text.is_empty()) {
-        draw_queue(painter, waiting, text_row.slice_x(row.x, row.right() - value_width - 4.0));
-    }
-    fit_text(
-        painter,
-        text_row.at((0.0, 0.5)),
-        Anchor::Start,
-        font.with_color(ColorRole::Muted),
-        row.width - value_width - 2.0,
-        &bar.label.text,
-    );
-    super::rows::draw_track(painter, bar, track);
 }

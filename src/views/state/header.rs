@@ -6,7 +6,7 @@ use crate::scene::{Anchor, ColorRole, Pen, Point};
 use super::painter::{Font, PanelPainter, Rect};
 
 const TITLE_HEIGHT: f32 = 18.0;
-pub(super) const LINE_HEIGHT: f32 = 14.0;
+pub(super) const LINE_HEIGHT: f32 = 15.0;
 /// The space between the header and the widget.
 const PADDING: f32 = 2.0;
 const MAX_LINES: usize = 4;

@@ -2,8 +2,8 @@
 
 use crate::model::state::{Chip, Fill};
 use crate::scene::{
-    Anchor, ColorRole, Dash, Hit, HitArea, Layer, Pen, Point, Target, Text, TextPlacer, abbreviate, bold_factor,
-    text_width,
+    Anchor, ColorRole, Dash, Hit, HitArea, Layer, MIN_TEXT_SIZE, Pen, Point, Target, Text, TextPlacer, abbreviate,
+    bold_factor, text_width,
 };
 use crate::sim::NodeId;
 
@@ -60,10 +60,10 @@ pub(super) struct Font {
 }
 
 impl Font {
-    pub const NAME: Font = Font { size: 12.0, weight: 400, color: ColorRole::Text, halo: false };
+    pub const NAME: Font = Font { size: MIN_TEXT_SIZE, weight: 400, color: ColorRole::Text, halo: false };
     pub const TITLE: Font = Font { size: 13.0, weight: 600, ..Font::NAME };
-    pub const CHIP: Font = Font { size: 11.0, ..Font::NAME };
-    pub const NOTE: Font = Font { size: 10.5, color: ColorRole::Muted, ..Font::NAME };
+    pub const CHIP: Font = Font::NAME;
+    pub const NOTE: Font = Font { color: ColorRole::Muted, ..Font::NAME };
     /// For text on top of lines.
     pub const CAPTION: Font = Font { halo: true, ..Font::NOTE };
 

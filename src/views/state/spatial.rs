@@ -11,7 +11,7 @@ const LOW_CHIP_HEIGHT: f32 = 14.0;
 /// A lower diagram is stretched beyond its aspect ratio, so that its chips have room side by side.
 const STRETCH_HEIGHT: f32 = 150.0;
 /// The room for a caption below its chip.
-const CAPTION_HEIGHT: f32 = 13.0;
+const CAPTION_HEIGHT: f32 = 14.0;
 /// The width of a column of callouts, and the number of chips from which a low figure has them.
 const CALLOUT_WIDTH: f32 = 104.0;
 const MIN_CALLOUTS: usize = 4;

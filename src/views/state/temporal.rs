@@ -1,6 +1,6 @@
 //! The widgets with a time axis: swimlanes, plots and the latency histogram.
 
-use crate::model::state::{Band, Hue, Lanes, Panel, Plot, PlotMarks, Span, Widget, format_duration};
+use crate::model::state::{Band, Hue, Lanes, Panel, Plot, Span, Widget, format_duration};
 use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
 use crate::sim::{Micros, SortedMap, Time, format_time};
 use crate::views::Axis;
@@ -12,9 +12,12 @@ use super::rows::draw_row_labels;
 /// A narrower histogram has no room to say what its percentiles mean.
 const MIN_WIDTH_FOR_MEANINGS: f32 = 300.0;
 /// The height of the time axis.
-pub(super) const AXIS_HEIGHT: f32 = 15.0;
+pub(super) const AXIS_HEIGHT: f32 = 16.0;
+const NARROW_AXIS_WIDTH: f32 = 260.0;
+/// A series with at most this many points has large dots.
+const MAX_LARGE_DOTS: usize = 30;
 /// The width of a plot's value axis.
-const VALUE_AXIS_WIDTH: f32 = 52.0;
+const VALUE_AXIS_WIDTH: f32 = 56.0;
 /// The lowest lane. Many lanes are all drawn, because they show a pattern.
 const THIN_LANE_PITCH: f32 = 2.0;
 /// The side of the squares in each of which a series has at most one dot, or one cross.
@@ -22,14 +25,17 @@ const DOT_CELL: f32 = 2.0;
 const CROSS_CELL: f32 = 5.0;
 /// A plot of this height has a grid line halfway up.
 const MIN_HEIGHT_WITH_MIDDLE: f32 = 70.0;
+/// A plot of this height has a row above its data for the labels of faults.
+const MIN_HEIGHT_WITH_LABEL_ROW: f32 = 64.0;
+const LABEL_ROW_HEIGHT: f32 = 15.0;
 /// The number of a plot's latest faults that are labeled.
 const MAX_BAND_LABELS: usize = 3;
 
 /// Draws grid lines through `area` and their times below it.
 fn draw_time_axis(painter: &mut PanelPainter, from: Time, until: Time, area: Rect) -> Axis {
     let axis = Axis { left: area.x, right: area.right(), from, until, ranks: None };
-    // These labels are short, so twice as many fit as `ticks` assumes.
-    for tick in (Axis { right: axis.right + area.width, ..axis.clone() }).ticks() {
+    // These labels are short, so a narrow axis has room for twice as many as `ticks` assumes.
+    for tick in (Axis { right: axis.right + area.width.min(NARROW_AXIS_WIDTH), ..axis.clone() }).ticks() {
         let x = axis.x(tick);
         painter.layer.line(Point::new(x, area.y), Point::new(x, area.bottom()), Pen::new(ColorRole::Faint, 1.0));
         let text = format!("{} s", format_time(tick).trim_end_matches('0').trim_end_matches('.'));
@@ -102,11 +108,11 @@ fn uncovered(area: Rect, later: &[Rect]) -> Rect {
     })
 }
 
-/// Rounds up to 1, 1.5, 2, 3 or 5 times a power of ten, so that a scale changes seldom.
+/// Rounds up to 1, 1.5, 2, 3, 4 or 5 times a power of ten, so that a scale changes seldom.
 fn round_up(value: f64) -> f64 {
     let steps = std::iter::successors(Some(1.0), |unit| Some(unit * 10.0)).take(20);
     steps
-        .flat_map(|unit| [unit, unit * 1.5, unit * 2.0, unit * 3.0, unit * 5.0])
+        .flat_map(|unit| [unit, unit * 1.5, unit * 2.0, unit * 3.0, unit * 4.0, unit * 5.0])
         .find(|step| *step >= value)
         .unwrap_or(value)
 }
@@ -114,7 +120,7 @@ fn round_up(value: f64) -> f64 {
 /// Where a plot was drawn, and the times and values at its edges.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PlotFrame {
-    area: Rect,
+    pub(super) area: Rect,
     times: (Time, Time),
     values: (f64, f64),
 }
@@ -127,12 +133,13 @@ impl PlotFrame {
 }
 
 pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, panel: &Panel, area: Rect) -> Option<PlotFrame> {
-    let frame = Rect { y: area.y + 8.0, height: area.height - AXIS_HEIGHT - 8.0, ..area };
+    let top = if area.height >= MIN_HEIGHT_WITH_LABEL_ROW { LABEL_ROW_HEIGHT } else { 8.0 };
+    let frame = Rect { y: area.y + top, height: area.height - AXIS_HEIGHT - top, ..area };
     let frame = frame.slice_x(area.x + VALUE_AXIS_WIDTH, area.right() - 4.0);
     if frame.height < 14.0 {
         return None;
     }
-    shade_faults(painter, plot, &panel.bands, frame);
+    shade_faults(painter, plot, &panel.bands, frame, area.y);
     let axis = draw_time_axis(painter, plot.from, plot.to, frame);
     let values = || plot.series.iter().flat_map(|series| &series.points).map(|(_, value)| *value);
     let extent = values().chain(panel.marks.lines.iter().map(|(value, _)| *value));
@@ -145,7 +152,7 @@ pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, panel: &Panel, 
         let pen = Pen::new(if value == 0.0 { ColorRole::Line } else { ColorRole::Faint }, 1.0);
         painter.layer.line(Point::new(frame.x, y(value)), Point::new(frame.right(), y(value)), pen);
         // The lower labels keep clear of the time axis, and the top one of the header.
-        let lift = if value == high { 0.0 } else { 2.5 };
+        let lift = if value == high { 0.0 } else { 4.0 };
         painter.text(
             Point::new(frame.x - 4.0, y(value) - lift),
             Anchor::End,
@@ -169,59 +176,21 @@ pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, panel: &Panel, 
         for sample in visible {
             occupied.or_insert_with((sample.0.0 / cell_duration, (y(sample.1) / cell) as u32), || point(sample));
         }
+        let side = if series.points.len() <= MAX_LARGE_DOTS { 7.0 } else { 3.5 };
         for at in occupied.values() {
             match has_crosses(series) {
                 true => painter.layer.cross(*at, 2.25, Pen::new(color, 1.25)),
-                false => painter.rect(Rect::centered_at(*at, 3.5, 3.5), 1.75, Some(color), None),
+                false => painter.rect(Rect::centered_at(*at, side, side), side * 0.5, Some(color), None),
             }
         }
     }
     let frame = PlotFrame { area: frame, times: (plot.from, plot.to), values: (low, high) };
-    draw_marks(painter, plot, &panel.marks, &frame);
+    super::plot_marks::draw(painter, plot, &panel.marks, &frame);
     Some(frame)
 }
 
-/// Draws what a lesson step points out: its reference lines, the peak, and the moment that the canvas holds.
-fn draw_marks(painter: &mut PanelPainter, plot: &Plot, marks: &PlotMarks, frame: &PlotFrame) {
-    let font = Font { size: 11.5, weight: 600, ..Font::CAPTION.with_color(ColorRole::Text) };
-    let label = |painter: &mut PanelPainter, at: Point, anchors: &[Anchor], text: &str| {
-        let places = [-10.0, 10.0].into_iter().flat_map(|dy| anchors.iter().map(move |anchor| (dy, *anchor)));
-        places
-            .into_iter()
-            .any(|(dy, anchor)| painter.text(at.offset(0.0, dy, 1.0), anchor, font, frame.area.width, text))
-    };
-    if let Some(at) = marks.held_at.filter(|at| (plot.from..plot.to).contains(at)) {
-        let x = frame.point((at, 0.0)).x;
-        let ends = (Point::new(x, frame.area.y), Point::new(x, frame.area.bottom()));
-        painter.layer.line(ends.0, ends.1, Pen::new(ColorRole::Focus, 1.5));
-        let font = Font::CAPTION.with_color(ColorRole::Focus);
-        let at = ends.1.offset(0.0, -8.0, 1.0);
-        let _ = [(3.0, Anchor::Start), (-3.0, Anchor::End)]
-            .into_iter()
-            .any(|(dx, anchor)| painter.text(at.offset(dx, 0.0, 1.0), anchor, font, f32::MAX, "on the canvas"));
-    }
-    if let Some((at, value)) = marks.peak {
-        let point = frame.point((at, value));
-        painter.layer.circle(point, 5.5, None, Some(Pen::new(ColorRole::Text, 1.75)));
-        label(
-            painter,
-            point.offset(0.0, -3.0, 1.0),
-            &[Anchor::Middle, Anchor::End, Anchor::Start],
-            &tr!("peak {}", plot.format(value)),
-        );
-    }
-    for (value, text) in &marks.lines {
-        let ends = (frame.point((plot.from, *value)), frame.point((plot.to, *value)));
-        painter.layer.line(ends.0, ends.1, Pen::new(ColorRole::Text, 1.25).dash(Dash::Dashed));
-        let text = tr!("{text}: {}", plot.format(*value));
-        let _ = label(painter, ends.0.offset(3.0, 0.0, 1.0), &[Anchor::Start], &text)
-            || label(painter, ends.1, &[Anchor::End], &text);
-    }
-}
-
-/// Shades each fault, and labels the latest ones at the top. A label may be wider than its band.
-fn shade_faults(painter: &mut PanelPainter, plot: &Plot, bands: &[Band], frame: Rect) {
-    const LABEL_PITCH: f32 = 12.0;
+/// Shades each fault, and labels the latest ones in a row at the height `top`. A label may be wider than its band.
+fn shade_faults(painter: &mut PanelPainter, plot: &Plot, bands: &[Band], frame: Rect, top: f32) {
     let axis = Axis { left: frame.x, right: frame.right(), from: plot.from, until: plot.to, ranks: None };
     let area_of = |band: &Band| {
         let left = axis.x(band.from.max(plot.from));
@@ -229,17 +198,15 @@ fn shade_faults(painter: &mut PanelPainter, plot: &Plot, bands: &[Band], frame: 
     };
     bands.iter().for_each(|band| painter.rect(area_of(band), 0.0, Some(ColorRole::WarnFill), None));
     let font = Font::CAPTION.with_color(ColorRole::WarnText);
-    let lines = ((frame.height * 0.5 / LABEL_PITCH) as u8).max(1);
     for band in &bands[bands.len().saturating_sub(MAX_BAND_LABELS)..] {
+        let area = area_of(band);
+        let y = top + LABEL_ROW_HEIGHT * 0.4;
         // A label that has no room after its line ends at it.
-        let (area, width) = (area_of(band), font.width(&band.label));
-        let x = if area.x + 3.0 + width <= frame.right() { area.x + 3.0 } else { (area.x - 3.0 - width).max(frame.x) };
-        let top = |line: u8| frame.y + f32::from(line) * LABEL_PITCH;
-        let line = (0..lines)
-            .find(|line| painter.text(Point::new(x, top(*line) + 7.0), Anchor::Start, font, frame.width, &band.label));
+        let is_labeled = painter.text(Point::new(area.x + 3.0, y), Anchor::Start, font, f32::MAX, &band.label)
+            || painter.text(Point::new(area.x - 3.0, y), Anchor::End, font, f32::MAX, &band.label);
         // The line starts at its label, like the pole of a flag, so that two labels cannot be confused.
         if band.from >= plot.from {
-            let start = Point::new(area.x, top(line.unwrap_or(lines)) + 1.0);
+            let start = Point::new(area.x, if is_labeled { top } else { frame.y });
             painter.layer.line(start, area.at((0.0, 1.0)), Pen::new(ColorRole::Warn, 1.25));
         }
     }

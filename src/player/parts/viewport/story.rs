@@ -56,7 +56,8 @@ impl Viewport {
         let can_respace = self.focus.respaces
             && self.plan.positions.is_empty()
             && !matches!(self.plan.layout, LayoutKind::Force | LayoutKind::Map)
-            && !self.layout.has_lanes();
+            && !self.layout.has_lanes()
+            || !self.focus.columns.is_empty();
         let gone = self.staging.featured.iter().filter(|id| can_respace && world.node(**id).is_none());
         gone.filter_map(|id| Some((*id, world.group_index(*id)?))).collect()
     }
@@ -74,8 +75,22 @@ impl Viewport {
             else {
                 continue;
             };
-            groups.templates.extend((!groups.templates.contains(&group)).then_some(group));
+            if !groups.templates.contains(&group) {
+                groups.templates.push(group);
+                if card.is_phone {
+                    groups.phones.push(group);
+                }
+                if card.hides_timer {
+                    groups.without_timer.push(group);
+                }
+                if card.hides_star {
+                    groups.without_star.push(group);
+                }
+            }
             groups.height = groups.height.max(views::card_height(card));
+            if !card.is_phone {
+                groups.box_height = groups.box_height.max(views::card_height(card));
+            }
         }
         if groups != *self.layout.card_groups() {
             self.layout.set_card_groups(groups);
@@ -135,6 +150,10 @@ impl Viewport {
         (hidden.collect(), self.layout.focus().stacked.clone())
     }
 
+    pub fn relays(&self) -> &[u32] {
+        &self.focus.relays
+    }
+
     pub fn group_titles(&self) -> &SortedMap<u32, String> {
         self.layout.group_titles()
     }
@@ -161,11 +180,9 @@ impl Viewport {
             narration.streams = streams(timeline, shot, &self.layout);
         }
         scene::build_narrated(world, &self.view, &self.layout, &narration, list);
-        for frame in &list.cards {
-            let card = self.staging.cards.iter().find(|card| card.node == frame.node);
-            let followed = card.zip(shot.story.and_then(|story| story.hops.first()));
-            views::draw_card(frame, card, followed.and_then(|(card, hop)| card.line_of(&hop.message)), &mut list.live);
-        }
+        let followed = |card: &Card| card.line_of(&shot.story?.hops.first()?.message);
+        let clock = if shot.is_paused || self.view.reduced_motion { None } else { Some(shot.clock) };
+        views::draw_cards(&views::CardContext { cards: &self.staging.cards, followed: &followed, clock }, list);
     }
 
     /// Returns whether a box in pixels is on the canvas, and covers no node and no link.

@@ -52,7 +52,7 @@ pub fn owned_keys(scope: &Scope) -> Vec<Card> {
             Chip::new(key, hue, if previous == *id { Fill::Light } else { Fill::Solid })
         };
         let keys = (0..SEARCHED_KEYS).filter(|key| owner(*key, servers.len()) == *id).take(LISTED_KEYS);
-        Card::new(*id).line(CardLine::Chips(tr!("keys"), keys.map(chip).collect()))
+        Card { has_moving_chips: true, ..Card::new(*id).line(CardLine::Chips(tr!("keys"), keys.map(chip).collect())) }
     };
     servers.iter().map(card).collect()
 }

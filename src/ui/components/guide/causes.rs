@@ -1,4 +1,4 @@
-//! The numbered events that led to a result, which the canvas marks with the same numbers.
+//! The way to watch a result again, and its numbered events for a reader who does not see the canvas.
 
 use yew::prelude::*;
 
@@ -11,20 +11,18 @@ pub fn Causes() -> Html {
     let lang = use_language();
     let session = use_session();
     let player = session.player();
-    let Some(story) = player.result_story().filter(|_| player.is_guided()) else { return Html::default() };
-    let shown = player.shown_timeline().now();
+    let Some(story) = player.result_story() else { return Html::default() };
+    if !player.is_guided() {
+        return Html::default();
+    }
     html! {
-        <div class="led-here">
+        <>
             <Button id="watch-again" class="aside" text="↺ Watch it again" onclick={session.callback(Action::Story(StoryAction::WatchAgain))} />
             if story.evidence().next().is_some() {
-                <ol class="causes" aria-label={lang.attr("What led here")}>
-                    for caption in story.evidence() {
-                        <li class={classes!(caption.is_fault.then_some("fault"), (caption.at > shown).then_some("later"))}>
-                            { lang.text(&caption.text) }
-                        </li>
-                    }
+                <ol class="causes unseen" aria-label={lang.attr("What led here")}>
+                    for caption in story.evidence() { <li>{ lang.text(&caption.text) }</li> }
                 </ol>
             }
-        </div>
+        </>
     }
 }

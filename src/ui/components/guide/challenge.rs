@@ -20,7 +20,7 @@ pub fn ActionCount() -> Html {
     };
     let left = challenge.max_actions.map(|max| (max as usize).saturating_sub(model.used_actions));
     let tools = player.guided_step().and_then(|step| step.screen.as_ref()).map_or(&[][..], |screen| &screen.tools);
-    let is_for_link = |tool: &LessonTool| matches!(tool, LessonTool::Cut | LessonTool::Hold | LessonTool::Loss);
+    let is_for_link = |tool: &LessonTool| tool.is_for_link();
     let is_for_node = |tool: &LessonTool| !is_for_link(tool) && *tool != LessonTool::Partition;
     let how = match (tools.iter().any(is_for_node), tools.iter().any(is_for_link)) {
         _ if left == Some(0) => "No actions left. Watch what happens …",

@@ -17,7 +17,7 @@ pub fn Evidence() -> Html {
     let is_narrow = use_media_query(NARROW);
     let chosen = use_state_eq(|| None);
 
-    let place = session.player().guided_step().map(PanelPlace::of);
+    let place = session.player().panel_place();
     let (step, panels, view, center) = {
         let player = session.player();
         let name = player.screen().and_then(|screen| screen.view.as_deref());

@@ -11,8 +11,8 @@ mod summary;
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::player::{Action, CompareAction, GuideAction, GuideModel, ResultModel, StepPhase, StoryAction};
-use crate::player::{guide, guide_parameters, is_button_below, missed_goals, parse_markup, step_comparison};
+use crate::player::{Action, GuideAction, GuideModel, ResultModel, StepPhase, StoryAction};
+use crate::player::{guide, guide_parameters, is_button_below, missed_goals, parse_markup};
 use crate::scenario::LessonStep;
 use crate::ui::browser::dom;
 use crate::ui::hooks::{NARROW, use_language, use_media_query, use_selector, use_session, use_session_handle};
@@ -46,6 +46,8 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
     let parameters = guide_parameters(&player);
     let is_solved = model.result.as_ref().is_some_and(|result| result.is_expected);
     let is_trying = step.challenge.is_some() && !is_solved;
+    // The controls are the only place that shows the values of a solution.
+    let is_shown_solution = step.is_fix() && player.is_watching_attempt();
     let wrong_guess = model.result.as_ref().and_then(|result| Some((result, step.answers.get(result.wrong_guess?)?)));
     let is_on_canvas = !is_narrow && model.anchor.is_some_and(|anchor| is_button_below(&player, anchor).is_some());
     let has_button = match model.phase {
@@ -71,7 +73,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                     if let Some(result) = &model.result { <Outcome result={result.clone()} is_challenge={step.challenge.is_some()} /> }
                     if let Some((result, answer)) = wrong_guess { <WrongGuess answer={answer.clone()} result={result.clone()} /> }
                 </div>
-                if !parameters.is_empty() && (model.result.is_none() || is_trying) {
+                if !parameters.is_empty() && (model.result.is_none() || is_trying || is_shown_solution) {
                     <div class="dials"><Parameters models={parameters} /></div>
                 }
                 <div class="acting">
@@ -86,14 +88,6 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                 if is_trying {
                     <ActionCount />
                     <Hints open={model.hint_count} />
-                }
-                if let Some(variant) = step_comparison(&player).filter(|_| (is_solved || step.result.is_none()) && !is_alone) {
-                    <Button
-                        id="compare-step"
-                        class="aside"
-                        text={tr!("Compare this run with one that has {variant}")}
-                        onclick={session.callback(Action::Compare(CompareAction::Lesson))}
-                    />
                 }
                 if model.result.is_some() { <Causes /> }
                 if !step.takeaways.is_empty() { <Summary /> }

@@ -43,7 +43,7 @@ pub struct StepFooterProps {
     pub is_alone: bool,
 }
 
-/// Again and Next. Next stands out only once the step is over, and the last step leads to the next lesson.
+/// Back, Again and Next. Next stands out only once the step is over, and the last step leads to the next lesson.
 #[component]
 pub fn StepFooter(&StepFooterProps { is_alone }: &StepFooterProps) -> Html {
     let lang = use_language();
@@ -66,6 +66,9 @@ pub fn StepFooter(&StepFooterProps { is_alone }: &StepFooterProps) -> Html {
 
     html! {
         <nav class="steps" aria-label={lang.attr("Steps")}>
+            if index > 0 && !is_alone {
+                <Button id="back" text="←" label="Previous step" title="Previous step" onclick={session.callback(Action::Step(index - 1))} />
+            }
             if player.is_autoplaying() {
                 <Button text="Stop autoplay" onclick={session.callback(Action::Lecture(false))} />
             } else if is_touched {
@@ -77,7 +80,7 @@ pub fn StepFooter(&StepFooterProps { is_alone }: &StepFooterProps) -> Html {
                     onclick={session.callback(Action::Guide(GuideAction::Again))}
                 />
             } else if player.has_previous_run() && !is_alone {
-                <Button class="aside" text="← Your last run" onclick={session.callback(Action::Return)} />
+                <Button class="aside" text="Your last run" onclick={session.callback(Action::Return)} />
             }
             if let Some((title, action)) = next {
                 <Button class={classes!("next", title.map(|_| "primary"))} onclick={session.callback(action)}>

@@ -7,7 +7,7 @@ use crate::player::{Action, GuideAction, GuideModel, ResultModel, StepPhase, par
 use crate::scenario::Answer;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Button, Prose};
-use crate::ui::hooks::{use_language, use_session_handle};
+use crate::ui::hooks::{NARROW, use_language, use_media_query, use_session_handle};
 
 #[derive(Properties, PartialEq)]
 pub struct AnswersProps {
@@ -56,15 +56,16 @@ pub struct WrongGuessProps {
     pub result: ResultModel,
 }
 
-/// The answer that the reader chose, and why it did not happen.
+/// The answer that the reader chose, and why it did not happen. On a phone, the reason opens with a tap.
 #[component]
 pub fn WrongGuess(WrongGuessProps { answer, result }: &WrongGuessProps) -> Html {
     let lang = use_language();
+    let is_narrow = use_media_query(NARROW);
 
     html! {
-        <p class="guessed">
-            <small>{ lang.text("Your guess: ") }<Prose parts={parse_markup(&answer.text)} /></small>
-            <Prose parts={parse_markup(&answer.why)} result={result.clone()} />
-        </p>
+        <details class="guessed" open={!is_narrow}>
+            <summary>{ lang.text("Your guess: ") }<Prose parts={parse_markup(&answer.text)} /></summary>
+            <p><Prose parts={parse_markup(&answer.why)} result={result.clone()} /></p>
+        </details>
     }
 }

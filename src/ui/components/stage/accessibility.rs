@@ -3,10 +3,11 @@
 use yew::prelude::*;
 
 use crate::model::state::Card;
-use crate::player::{Action, recent_event_announcement, state_announcements};
+use crate::player::{Action, guide_tools, recent_event_announcement, state_announcements};
 use crate::scene::Target;
 use crate::sim::Status;
 use crate::ui::hooks::{use_language, use_session};
+use crate::ui::session::Session;
 
 /// Tabbing through more buttons than this is of no use.
 const MAX_BUTTONS: usize = 200;
@@ -45,7 +46,29 @@ pub fn NodeButtons() -> Html {
         }
     });
 
-    html! { <div class="unseen" role="group" aria-label={lang.attr("Nodes")}>{ for buttons }</div> }
+    html! { <div class="unseen" role="group" aria-label={lang.attr("Nodes")}>{ for buttons }{ link_buttons(&session) }</div> }
+}
+
+/// One button for each tool that a lesson step offers on a link, which a keyboard could not reach otherwise.
+fn link_buttons(session: &Session) -> Html {
+    let player = session.player();
+    if !player.is_guided() {
+        return Html::default();
+    }
+    let world = &player.timeline().run().world;
+    let mut buttons = Vec::new();
+    for (from, to) in player.links_with_tools().into_iter().take(MAX_BUTTONS) {
+        let target = Target::Link(from, to);
+        for entry in guide_tools(&player, target) {
+            let (tool, a, b) = (&entry.label, world.name(from), world.name(to));
+            buttons.push(html! {
+                <button onclick={session.callback(entry.action_or_notice())} onfocus={session.callback(Action::Select(Some(target)))}>
+                    { tr!("{tool}: {a} – {b}") }
+                </button>
+            });
+        }
+    }
+    html! { for button in buttons { { button } } }
 }
 
 #[derive(Properties, PartialEq)]

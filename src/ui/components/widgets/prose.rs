@@ -66,6 +66,9 @@ pub struct DefinedProps {
 #[component]
 pub fn Defined(DefinedProps { definition: text, lang, tabbable, children }: &DefinedProps) -> Html {
     let dismissed = use_state_eq(|| false);
+    // Text that appears under a resting pointer is not being pointed at.
+    let pointed = use_state_eq(|| false);
+    let set_pointed = |is_pointed: bool| pointed.setter().to_callback().reform(move |_: PointerEvent| is_pointed);
     let show = |dismissed: UseStateHandle<bool>| move |_: FocusEvent| dismissed.set(false);
     let onkeydown = {
         let dismissed = dismissed.clone();
@@ -74,7 +77,9 @@ pub fn Defined(DefinedProps { definition: text, lang, tabbable, children }: &Def
 
     html! {
         <span
-            class={classes!("term", dismissed.then_some("dismissed"))}
+            class={classes!("term", dismissed.then_some("dismissed"), pointed.then_some("pointed"))}
+            onpointermove={set_pointed(true)}
+            onpointerleave={set_pointed(false)}
             lang={*lang}
             tabindex={if *tabbable { "0" } else { "-1" }}
             aria-description={text}

@@ -1,0 +1,95 @@
+//! What a lesson step adds to the ground: outlines around nodes, and links through relays that are not drawn.
+
+use crate::model::Node;
+use crate::scene::context::Scene;
+use crate::scene::geometry::{BoundingBox, Path, Point, bounding_box};
+use crate::scene::labels::Font;
+use crate::scene::layer::{Anchor, Dash, Layer, Pen, Text};
+use crate::scene::layout::Frame;
+use crate::scene::text::text_width;
+use crate::scene::theme::ColorRole;
+use crate::sim::NodeId;
+
+/// The room between a frame and its nodes, and the further room for its title, in pixels.
+pub(in crate::scene) const FRAME_MARGIN: f32 = 14.0;
+pub(in crate::scene) const TITLE_HEIGHT: f32 = 16.0;
+/// The width of a rack's rails, and the distance between their holes.
+const RAIL_WIDTH: f32 = 9.0;
+const HOLE_PITCH: f32 = 14.0;
+
+pub(super) struct DrawnFrame {
+    bounds: BoundingBox,
+    label: String,
+    is_rack: bool,
+}
+
+pub(super) fn measure(scene: &Scene) -> Vec<DrawnFrame> {
+    scene.layout.focus().frames.iter().filter_map(|frame| measure_frame(scene, frame)).collect()
+}
+
+fn measure_frame(scene: &Scene, frame: &Frame) -> Option<DrawnFrame> {
+    let mut corners = Vec::new();
+    for (id, _, sprite) in scene.shapes() {
+        if !frame.nodes.iter().any(|name| scene.world.matches_target(id, name)) {
+            continue;
+        }
+        let BoundingBox { min, max } = scene.body(sprite);
+        corners.extend([min, max]);
+        if sprite.card.is_none() {
+            // Its name and its status are below it.
+            let half_width = text_width(&scene.layout.label(scene.world, id), Font::REGULAR.name_size) * 0.5;
+            let bottom = max.y + Font::REGULAR.height(true) - FRAME_MARGIN * 0.5;
+            corners.extend([-half_width, half_width].map(|dx| Point::new(sprite.at.x + dx, bottom)));
+        }
+    }
+    let (min, max) = bounding_box(corners)?;
+    let mut bounds = BoundingBox { min, max }.grow(FRAME_MARGIN);
+    bounds.min.y -= TITLE_HEIGHT;
+    bounds.max.y -= FRAME_MARGIN * 0.5;
+    Some(DrawnFrame { bounds, label: tr!("{}", frame.label), is_rack: frame.is_rack })
+}
+
+impl DrawnFrame {
+    pub fn title(&self) -> Text {
+        let BoundingBox { min, max } = self.bounds;
+        let at = Point::new(min.x.midpoint(max.x), min.y + TITLE_HEIGHT);
+        Text { weight: 600, halo: false, anchor: Anchor::Middle, ..Text::label(at, &self.label, ColorRole::Muted) }
+    }
+
+    pub fn draw(&self, layer: &mut Layer) {
+        let BoundingBox { min, max } = self.bounds;
+        let size = (max.x - min.x, max.y - min.y);
+        if !self.is_rack {
+            let pen = Pen::new(ColorRole::Line, 1.25).dash(Dash::Dashed);
+            return layer.rect(min, size, 14.0, Some(ColorRole::Panel), Some(pen));
+        }
+        layer.rect(min, size, 3.0, Some(ColorRole::Panel), Some(Pen::new(ColorRole::Muted, 2.0)));
+        for left in [min.x, max.x - RAIL_WIDTH] {
+            layer.rect(Point::new(left, min.y), (RAIL_WIDTH, size.1), 2.0, Some(ColorRole::Muted), None);
+            for hole in 1..(size.1 / HOLE_PITCH) as u16 {
+                let at = Point::new(left + RAIL_WIDTH * 0.5, min.y + f32::from(hole) * HOLE_PITCH);
+                layer.circle(at, 1.5, Some(ColorRole::Paper), None);
+            }
+        }
+    }
+}
+
+/// Returns the lines between shapes of different groups that a relay connects.
+pub(super) fn relayed_links(scene: &Scene) -> Vec<Path> {
+    let relays = &scene.layout.focus().relays;
+    if relays.is_empty() {
+        return Vec::new();
+    }
+    let is_relay = |id: NodeId| scene.world.group_index(id).is_some_and(|group| relays.contains(&group));
+    let share_relay = |a: &Node, b: &Node| a.links.iter().any(|link| is_relay(link.to) && b.link(link.to).is_some());
+    let shapes: Vec<_> = scene.shapes().collect();
+    let mut paths = Vec::new();
+    for (index, (from, a, _)) in shapes.iter().enumerate() {
+        for (to, b, _) in &shapes[..index] {
+            if a.template != b.template && share_relay(a, b) {
+                paths.extend(scene.path(*from, *to));
+            }
+        }
+    }
+    paths
+}

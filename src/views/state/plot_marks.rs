@@ -1,0 +1,66 @@
+//! What a lesson step points out on a plot: its numbered events, its reference lines and its peak.
+
+use crate::model::state::{Plot, PlotMarks};
+use crate::scene::{Anchor, ColorRole, Dash, Pen, Point, draw_number};
+
+use super::painter::{Font, PanelPainter, Rect};
+use super::temporal::PlotFrame;
+
+const FONT: Font = Font { weight: 600, color: ColorRole::Text, ..Font::CAPTION };
+const NUMBER_RADIUS: f32 = 8.0;
+/// The distance from a label's middle to its line or point, in pixels.
+const GAP: f32 = 10.0;
+
+pub(super) fn draw(painter: &mut PanelPainter, plot: &Plot, marks: &PlotMarks, frame: &PlotFrame) {
+    let data: Vec<Point> = plot.series.iter().flat_map(|series| &series.points).map(|at| frame.point(*at)).collect();
+    if let Some((at, value)) = marks.peak {
+        let point = frame.point((at, value));
+        painter.layer.circle(point, 5.5, None, Some(Pen::new(ColorRole::Text, 1.75)));
+        let text = tr!("peak {}", plot.format(value));
+        let reach = GAP + FONT.width(&text) * 0.5;
+        let places = [(reach, 0.0), (-reach, 0.0), (reach, GAP), (-reach, GAP), (0.0, -1.5 * GAP)];
+        place_label(painter, &text, &places.map(|(dx, dy)| point.offset(dx, dy, 1.0)), &data);
+    }
+    for (value, label) in &marks.lines {
+        let left = frame.point((plot.from, *value));
+        let right = frame.point((plot.to, *value));
+        painter.layer.line(left, right, Pen::new(ColorRole::Text, 1.25).dash(Dash::Dashed));
+        let text = tr!("{label}: {}", plot.format(*value));
+        let inset = FONT.width(&text) * 0.5 + 4.0;
+        let mut places = Vec::new();
+        for x in [left.x + inset, right.x - inset, left.x.midpoint(right.x)] {
+            places.extend([-GAP, GAP].map(|dy| Point::new(x, left.y + dy)));
+        }
+        place_label(painter, &text, &places, &data);
+    }
+    // The canvas shows the last event.
+    if let Some((at, is_fault)) = marks.events.last().filter(|(at, _)| (plot.from..=plot.to).contains(at)) {
+        let x = frame.point((*at, 0.0)).x;
+        let ends = [frame.area.y, frame.area.bottom()].map(|y| Point::new(x, y));
+        painter.layer.line(ends[0], ends[1], Pen::new(ColorRole::Focus, 1.25).alpha(150));
+        let places = [0.5, 0.2, 0.8]
+            .map(|share| Rect::centered_at(ends[0].mix(ends[1], share), 2.0 * NUMBER_RADIUS, 2.0 * NUMBER_RADIUS));
+        if let Some(place) = emptiest(painter, &places, &data) {
+            draw_number(painter.layer, place.center(), NUMBER_RADIUS, marks.events.len(), *is_fault);
+        }
+    }
+}
+
+/// Returns the first of the free places that covers the fewest points.
+fn emptiest(painter: &PanelPainter, places: &[Rect], data: &[Point]) -> Option<Rect> {
+    let covered = |place: &Rect| {
+        let near = place.inset(-3.0, -3.0);
+        data.iter()
+            .filter(|at| (near.x..near.right()).contains(&at.x) && (near.y..near.bottom()).contains(&at.y))
+            .count()
+    };
+    places.iter().copied().filter(|place| painter.is_free(*place)).min_by_key(covered)
+}
+
+fn place_label(painter: &mut PanelPainter, text: &str, centers: &[Point], data: &[Point]) {
+    let places: Vec<Rect> =
+        centers.iter().map(|at| Rect::centered_at(*at, FONT.width(text), FONT.size + 1.0)).collect();
+    if let Some(place) = emptiest(painter, &places, data) {
+        painter.text(place.center(), Anchor::Middle, FONT, f32::MAX, text);
+    }
+}
