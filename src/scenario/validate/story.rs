@@ -4,7 +4,7 @@ use crate::model::names::Vocabulary;
 use crate::model::state::subjects;
 use crate::scenario::limits::MAX_LIST_LEN;
 use crate::scenario::schema::Reader;
-use crate::scenario::{Condition, Document, LessonStep, ProblemKind, StepStory};
+use crate::scenario::{Condition, Document, Group, LessonStep, ProblemKind, StepStory};
 
 use super::check_text;
 
@@ -56,7 +56,7 @@ impl Document {
         for text in story.texts().into_iter().chain(story.names.values().map(String::as_str)) {
             check_text("story", text, reader);
         }
-        self.check_story_names(story, is_known_name, reader);
+        self.check_story_names(story, reader);
         for name in story.labels.keys().filter(|name| !step.values.contains_key(*name)) {
             reader.report_unknown_in("story.labels", "value", name, &mut step.values.keys().map(String::as_str));
         }
@@ -78,12 +78,13 @@ impl Document {
     }
 
     /// Checks that no two nodes get the same name.
-    fn check_story_names(&self, story: &StepStory, is_known_name: &dyn Fn(&str) -> bool, reader: &mut Reader) {
+    fn check_story_names(&self, story: &StepStory, reader: &mut Reader) {
         for (target, name) in story.names.iter() {
             let is_shared = story.names.iter().any(|(other, other_name)| other != target && other_name == name);
+            let is_taken = |group: &Group| group.name != *target && group.matches_name(name);
             if name.is_empty() {
                 reader.report_in(ProblemKind::InvalidValue, "story.names", "a name cannot be empty");
-            } else if is_shared || is_known_name(name) {
+            } else if is_shared || self.groups.iter().any(is_taken) {
                 let message = tr!("another group or a zone already uses the name \"{name}\"");
                 reader.report_in(ProblemKind::Duplicate, "story.names", &message);
             }
