@@ -3,7 +3,7 @@
 use crate::model::names::choice_name;
 use crate::model::state::{
     Bar, Chip, Diagram, Fill, Grid, Hue, Instance, Label, Marker, Panel, PanelPriority, Row, Sample, Sampler, Scope,
-    Shape, Source, StateView, Tracks, Widget, format_percent, ratio,
+    Series, Shape, Source, StateView, Tracks, Widget, format_percent, ratio,
 };
 use crate::model::{Event, Message, Node, Record, RecordKind, World};
 use crate::sim::{FieldType, Micros, NodeId, SortedMap};
@@ -19,13 +19,27 @@ pub(super) const VIEW: StateView =
     StateView { panels, subjects: SUBJECTS, observers: || vec![Box::new(Sampler(count_reports))], ..StateView::NONE };
 
 const ERROR_RATE_WINDOW: Micros = Micros::secs(3);
-const REPORT_WINDOW: Micros = Micros::secs(60);
-const LOG_LINES: &str = "error log lines";
-const FAILED_SPANS: &str = "failed spans";
+pub(super) const REPORT_WINDOW: Micros = Micros::secs(60);
+/// The plot of a bug's reach widens by this much at a time, up to the report window.
+const EXPOSURE_WINDOW_GROWTH: Micros = Micros::secs(15);
+pub(super) const LOG_LINES: &str = "error log lines";
+pub(super) const FAILED_SPANS: &str = "failed spans";
+pub(super) const ERROR_RESPONSES: &str = "error responses";
+pub(super) const CLEARED: &str = "inspections without a finding";
+pub(super) const FAULTS_FOUND: &str = "inspections with a finding";
+/// The released name of the metric `exposed requests`.
+const EXPOSED_REQUESTS: &str = "met a mistake";
 
-/// Counts the failures that each service reports to its monitor.
+/// Counts the failures of each service, and what it reports to its monitor.
 fn count_reports(record: &Record, world: &World, tracks: &mut Tracks) {
     let track = match &record.what {
+        RecordKind::Measure { name: EXPOSED_REQUESTS, .. } => EXPOSED_REQUESTS,
+        RecordKind::Sent { message: Message::Request(message), .. } => match message.as_reply() {
+            Some((_, Err(_))) => ERROR_RESPONSES,
+            _ => return,
+        },
+        RecordKind::Sent { message: Message::Telemetry(Telemetry::Examined { wrong: false }), .. } => CLEARED,
+        RecordKind::Sent { message: Message::Telemetry(Telemetry::Examined { wrong: true }), .. } => FAULTS_FOUND,
         RecordKind::Sent { message: Message::Telemetry(Telemetry::Failed { .. }), .. } => LOG_LINES,
         RecordKind::Sent { message: Message::Telemetry(Telemetry::Span { failed: true, .. }), .. } => FAILED_SPANS,
         _ => return,
@@ -58,6 +72,34 @@ fn response_counts(scope: &Scope) -> SortedMap<(NodeId, NodeId), (u64, u64)> {
 
 fn total<'a>(counts: impl Iterator<Item = (&'a (NodeId, NodeId), &'a (u64, u64))>) -> (u64, u64) {
     counts.fold((0, 0), |sum, (_, count)| (sum.0 + count.0, sum.1 + count.1))
+}
+
+/// Returns the share of each node's recent responses that were errors.
+pub(super) fn error_rates(scope: &Scope) -> SortedMap<NodeId, f32> {
+    let counts = response_counts(scope);
+    let mut rates = SortedMap::new();
+    for (id, _) in scope.nodes() {
+        let (requests, errors) = total(counts.iter().filter(|((server, _), _)| *server == id));
+        rates.insert(id, ratio(errors, requests));
+    }
+    rates
+}
+
+/// Plots the running total of the requests that a faulty version has handled.
+fn exposure_panel(scope: &Scope) -> Panel {
+    let window = Micros(scope.now().0.next_multiple_of(EXPOSURE_WINDOW_GROWTH.0));
+    let window = window.clamp(EXPOSURE_WINDOW_GROWTH, REPORT_WINDOW);
+    let mut exposed = 0.0;
+    let mut points = vec![(scope.ago(window), exposed)];
+    for sample in scope.samples(&[EXPOSED_REQUESTS], window) {
+        points.push((sample.at, exposed));
+        exposed += Sample::total(&[sample]) as f64;
+        points.push((sample.at, exposed));
+    }
+    points.push((scope.now(), exposed));
+    let series = Series { name: tr!("running total"), hue: Hue::Series(0), points, is_line: true };
+    let plot = scope.plot(window, "", vec![series]);
+    Panel::new("exposure", PanelPriority::Detail, "Requests that reached the bug", "", plot)
 }
 
 fn rollout_panels(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
@@ -114,6 +156,7 @@ fn rollout_panels(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
             "An error rate above the line triggers a rollback",
             Widget::Bars(versions.flat_map(bars).collect()),
         ),
+        exposure_panel(scope),
     ]
 }
 

@@ -1,17 +1,28 @@
-//! A rollout as cards: where the load balancer sends the traffic, and what the deployer knows about the new version.
+//! Operations as cards: where a rollout sends the traffic, the errors of each service, and the checks that a chat
+//! server has failed.
 
 use crate::common::request::Message as Request;
-use crate::model::state::{Bar, Card, CardLine, Hue, Instance, Label, Scope, Subject, format_percent, ratio};
-use crate::model::{ComponentKind, Event, Message, RecordKind};
+use crate::model::state::{
+    Bar, Card, CardLine, Chip, Hue, Instance, Label, Sample, Scope, Source, Subject, format_percent, ratio,
+};
+use crate::model::{ComponentKind, Event, Icon, Message, RecordKind};
 use crate::sim::{Micros, NodeId};
+use crate::systems::chat::delivery::Message as Delivery;
 use crate::systems::scaling::protocol::Message as Scaling;
-use crate::systems::traffic::LoadBalancer;
+use crate::systems::traffic::{LoadBalancer, Server};
 
 use super::deployer::{Deployer, Phase};
+use super::investigator::{Investigator, TelemetrySource};
+use super::operator::{Lifecycle, Operator};
 use super::protocol::OperationsEvent;
+use super::state::{CLEARED, ERROR_RESPONSES, FAILED_SPANS, FAULTS_FOUND, LOG_LINES, REPORT_WINDOW, error_rates};
 use super::telemetry::Message as Telemetry;
 
-pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "rollout", cards, message, event }];
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "rollout", cards, message, event },
+    Subject { id: "service-errors", cards: service_cards, message: service_message, ..Subject::NONE },
+    Subject { id: "failed-checks", cards: sender_cards, message: probe_message, ..Subject::NONE },
+];
 
 fn cards(scope: &Scope) -> Vec<Card> {
     let old = scope.authority::<Deployer>().and_then(|deployer| deployer.state?.old_group);
@@ -37,20 +48,20 @@ fn balancer_card(scope: &Scope, id: NodeId, is_new: &dyn Fn(NodeId) -> bool) -> 
 }
 
 fn deployer_card(scope: &Scope, deployer: &Instance<Deployer>, is_new: &dyn Fn(NodeId) -> bool) -> Card {
-    let card = Card::new(deployer.id);
+    let card = Card { hides_timer: true, ..Card::new(deployer.id) };
     let Some(state) = deployer.state else { return card };
     let (counters, needed) = (state.counters_of(is_new), u64::from(deployer.config.enough));
     let is_serving = |(id, _)| is_new(id) && !state.out_of_rotation.contains(&id);
     let (note, hue) = match state.phase {
-        Phase::Starting => (tr!("starting servers"), Hue::Plain),
-        Phase::Serving(_) => (tr!("watching errors"), Hue::Caution),
+        Phase::Starting => (tr!("deploying"), Hue::Plain),
+        Phase::Serving(_) => (tr!("watching"), Hue::Caution),
         Phase::RollingBack => (tr!("rolling back"), Hue::Bad),
         Phase::Idle if scope.world.nodes().any(is_serving) => (tr!("rolled out"), Hue::Good),
         Phase::Idle if counters.total() > 0 => (tr!("rolled back"), Hue::Bad),
         Phase::Idle => (tr!("idle"), Hue::Plain),
     };
     let (seen, rate) = (counters.total().min(needed), ratio(counters.failed, counters.total()));
-    let sample = Bar::new(Label::new(tr!("sample")), ratio(seen, needed), Hue::Series(0), format!("{seen}/{needed}"));
+    let sample = Bar::new(Label::new(tr!("sample")), ratio(seen, needed), Hue::Series(0), seen);
     // The threshold is in the middle of the gauge.
     let limit = deployer.config.limit as f32;
     let filled = (rate / (2.0 * limit).max(f32::EPSILON)).min(1.0);
@@ -65,9 +76,7 @@ fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
             [server] => tr!("stop using {}", scope.name(server)),
             _ => tr!("stop using {} servers", draining.len()),
         },
-        Message::Telemetry(Telemetry::Figures { figures, .. }) => {
-            tr!("{} of {} requests failed", figures.failed, figures.total())
-        }
+        Message::Telemetry(Telemetry::Figures { .. }) => tr!("error count"),
         _ => return None,
     })
 }
@@ -79,6 +88,106 @@ fn event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
             Some(tr!("{name} rolls back: {failed} of {all} requests failed"))
         }
         Event::Operations(OperationsEvent::RolledOut) => Some(tr!("{name} completes the rollout")),
+        _ => None,
+    }
+}
+
+/// Shows each service's errors in the form that the investigator's telemetry gives them.
+fn service_cards(scope: &Scope) -> Vec<Card> {
+    let Some(investigator) = scope.authority::<Investigator>() else { return Vec::new() };
+    let investigation = investigator.state.and_then(|state| state.investigation.as_ref());
+    let inspected = investigation.and_then(|investigation| investigation.inspecting);
+    let rates = error_rates(scope);
+    let mut cards = Vec::new();
+    for service in scope.all::<Server>() {
+        let count = |track| {
+            Sample::total(&scope.samples_of(Source::Group(service.node.template), &[track], REPORT_WINDOW))
+        };
+        let mut card = Card { hides_timer: true, ..Card::new(service.id) };
+        match investigator.config.tools {
+            TelemetrySource::Logs => card.lines.push(error_count_line(count(LOG_LINES))),
+            TelemetrySource::Traces => {
+                card.lines.push(error_count_line(count(ERROR_RESPONSES)));
+                card.lines.push(traced_line(count(FAILED_SPANS)));
+            }
+            TelemetrySource::Metrics | TelemetrySource::Nothing => {
+                card.lines.push(error_rate_line(rates.get(&service.id).copied().unwrap_or_default()));
+            }
+        }
+        if inspected == Some(service.id) {
+            card = card.note(tr!("inspecting"), Hue::Caution);
+        } else if count(FAULTS_FOUND) > 0 {
+            card = card.note(tr!("root cause"), Hue::Bad);
+        } else if count(CLEARED) > 0 {
+            card = card.note(tr!("no bug here"), Hue::Good);
+        }
+        cards.push(card);
+    }
+    cards
+}
+
+fn item(chip: Chip) -> CardLine {
+    CardLine::Item(chip, String::new())
+}
+
+fn error_count_line(errors: u64) -> CardLine {
+    if errors == 0 {
+        return item(Chip::light(tr!("no errors"), Hue::Good));
+    }
+    item(Chip::solid(tr_count!(errors, "{} error", "{} errors"), Hue::Bad))
+}
+
+fn error_rate_line(rate: f32) -> CardLine {
+    if rate <= 0.0 {
+        return error_count_line(0);
+    }
+    item(Chip::solid(tr!("{} errors", format_percent(rate)), Hue::Bad))
+}
+
+fn traced_line(traced_errors: u64) -> CardLine {
+    let text = tr!("{traced_errors} traced");
+    item(if traced_errors == 0 { Chip::dashed(text, Hue::Plain) } else { Chip::solid(text, Hue::Series(0)) })
+}
+
+fn service_message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
+    match message {
+        Message::Request(message) => message.as_reply()?.1.is_err().then(|| tr!("error")),
+        Message::Telemetry(Telemetry::Figures { .. }) => Some(tr!("error count")),
+        Message::Telemetry(Telemetry::Failed { .. }) => Some(tr!("log line")),
+        Message::Telemetry(Telemetry::Examined { wrong: false }) => Some(tr!("no bug here")),
+        Message::Telemetry(Telemetry::Examined { wrong: true }) => Some(tr!("bug found")),
+        _ => None,
+    }
+}
+
+/// Shows how close each sender is to the operator's limit of failed checks.
+fn sender_cards(scope: &Scope) -> Vec<Card> {
+    let Some(operator) = scope.authority::<Operator>() else { return Vec::new() };
+    let limit = operator.config.missed;
+    let mut cards = Vec::new();
+    for (id, _) in scope.nodes().filter(|(_, node)| node.kind == "sender") {
+        let sender = operator.state.and_then(|state| state.senders.get(&id));
+        let failures = sender.map_or(0, |sender| sender.consecutive_failures).min(limit);
+        let (note, hue) = match sender.map(|sender| &sender.lifecycle) {
+            Some(Lifecycle::Serving) if failures == limit => (tr!("suspected"), Hue::Bad),
+            Some(Lifecycle::Serving) => (tr!("serving"), Hue::Good),
+            Some(Lifecycle::Draining { .. }) => (tr!("finishing"), Hue::Caution),
+            Some(Lifecycle::Starting { .. }) | None => (tr!("starting"), Hue::Caution),
+        };
+        let share = ratio(u64::from(failures), u64::from(limit));
+        let hue_of_bar = Hue::Plain.bad_if(failures > 0);
+        let bar = Bar::new(Label::new(tr!("failures")), share, hue_of_bar, format!("{failures}/{limit}"));
+        let card = Card { hides_timer: true, ..Card::new(id) };
+        cards.push(card.picture(Icon::Server).note(note, hue).line(CardLine::Gauge(bar)));
+    }
+    cards
+}
+
+fn probe_message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {
+    let is_operator = |id| scope.get::<Operator>(id).is_some();
+    match message {
+        Message::Delivery(Delivery::Send { .. }) if is_operator(from) => Some(tr!("probe")),
+        Message::Delivery(Delivery::Accepted { .. }) if is_operator(to) => Some(tr!("probe stored")),
         _ => None,
     }
 }
