@@ -1,15 +1,17 @@
 //! Cards for scaling: a machine's cores, an autoscaler's servers, and the wait for shared state.
 
-use crate::model::state::{Bar, Card, CardLine, Chip, Fill, Hue, Instance, Label, Scope, Subject, ratio};
-use crate::sim::Status;
+use crate::model::Message;
+use crate::model::state::{Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Subject, ratio};
+use crate::sim::{NodeId, Status};
 
 use super::autoscaler::Autoscaler;
 use super::machine::MulticoreMachine;
+use super::protocol::Message as Scaling;
 use super::shared_state::SharedState;
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "cores", cards: |scope| scope.all().iter().map(machine_card).collect(), ..Subject::NONE },
-    Subject { id: "fleet", cards: fleet, ..Subject::NONE },
+    Subject { id: "fleet", cards: fleet, message, ..Subject::NONE },
 ];
 
 const CORES_PER_ROW: usize = 4;
@@ -23,11 +25,24 @@ fn machine_card(machine: &Instance<MulticoreMachine>) -> Card {
     let card = Card::new(machine.id).headline(tr_count!(cores, "{} core", "{} cores"));
     let Some(state) = machine.state else { return card };
     let (busy, waiting) = (state.cores.iter().flatten().count(), state.waiting.len());
-    let core = |core| Chip::new("", Hue::Series(0), if core < busy { Fill::Solid } else { Fill::Light });
+    let core = |index| core_chip(index, index < busy);
     let note = if state.resizing { tr!("stopped, queue {waiting}") } else { tr!("queue {waiting}") };
     let card = card.note(note, Hue::Plain.bad_if(state.resizing || waiting > cores));
     let row = |first: usize| CardLine::Chips(String::new(), (first..cores).take(CORES_PER_ROW).map(core).collect());
     Card { lines: (0..cores).step_by(CORES_PER_ROW).map(row).collect(), ..card }
+}
+
+fn core_chip(index: usize, is_busy: bool) -> Chip {
+    let hue = Hue::Series(0);
+    let chip = if is_busy { Chip::solid(tr!("busy"), hue) } else { Chip::light(tr!("idle"), hue) };
+    chip.with_short_text(index + 1)
+}
+
+fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
+    match message {
+        Message::Scaling(Scaling::Load { under_way: in_flight, .. }) => Some(tr!("{} unfinished", in_flight)),
+        _ => None,
+    }
 }
 
 fn fleet(scope: &Scope) -> Vec<Card> {
@@ -37,7 +52,7 @@ fn fleet(scope: &Scope) -> Vec<Card> {
 }
 
 fn autoscaler_card(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Option<Card> {
-    let card = Card::new(autoscaler.id);
+    let card = Card { hides_timer: true, ..Card::new(autoscaler.id) };
     let Some(state) = autoscaler.state else { return Some(card) };
     let members = scope.world.members(state.template? as usize);
     let nodes = || members.iter().filter_map(|id| scope.world.node(*id));
@@ -56,10 +71,18 @@ fn autoscaler_card(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Option<C
 fn shared_state_card(scope: &Scope, shared: &Instance<SharedState>) -> Card {
     let mut machines = scope.all::<MulticoreMachine>();
     machines.retain(|machine| machine.node.links.iter().any(|link| link.to == shared.id));
-    let is_blocked = |machine: &&MulticoreMachine| machine.cores.iter().flatten().any(|core| core.change.is_some());
-    let blocked = machines.iter().filter_map(|machine| machine.state).filter(is_blocked).count();
+    let mut working = 0;
+    let mut waiting = 0;
+    for machine in machines.iter().filter_map(|machine| machine.state) {
+        if machine.cores.iter().flatten().any(|core| core.change.is_some()) {
+            waiting += 1;
+        } else if machine.cores.iter().any(Option::is_some) {
+            working += 1;
+        }
+    }
     let total = machines.len();
-    let hue = Hue::Caution.bad_if(2 * blocked > total);
-    let bar = Bar::new(Label::default(), ratio(blocked as u64, total as u64), hue, tr!("{blocked} of {total}"));
-    Card::new(shared.id).note(tr!("machines waiting"), Hue::Plain).line(CardLine::Gauge(bar))
+    let card = Card { hides_timer: true, ..Card::new(shared.id) };
+    let card = card.note(tr_count!(total, "{} machine", "{} machines"), Hue::Plain);
+    let card = card.line(gauge(tr!("waiting"), waiting, total, Hue::Caution.bad_if(2 * waiting > total)));
+    card.line(gauge(tr!("working"), working, total, Hue::Good))
 }
