@@ -6,8 +6,8 @@ use crate::common::state_machine::Command;
 use crate::model::state::{
     Badge, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Panel, PanelPriority, Scope, StateView,
 };
-use crate::model::{Message, Node, RecordKind};
-use crate::sim::{SortedMap, Time};
+use crate::model::{Event, Message, Node, RecordKind};
+use crate::sim::{NodeId, SortedMap, Time};
 
 use super::node::{ELECTION_TIMEOUT_TIMER, RaftNode};
 use super::protocol::{Entry, Log, Message as Raft, Role};
@@ -31,29 +31,57 @@ pub(super) fn log<'a>(raft: &Instance<'a, RaftNode>) -> &'a Log {
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
-    vec![logs_panel(scope, command_label)]
+    vec![logs_panel(scope, command_label, known_commit)]
 }
 
-pub(super) fn logs_panel<'a>(scope: &Scope<'a>, name: fn(&Scope, &Command) -> String) -> Panel {
+/// Returns the highest index that a server has known to be committed, even if a crash has erased its commit index.
+pub(super) fn known_commit(scope: &Scope, raft: &Instance<RaftNode>) -> u64 {
+    let current = raft.state.map_or(log(raft).snapshot().index, |state| state.server.commit_index());
+    if current > log(raft).snapshot().index {
+        return current;
+    }
+    for (_, node, event) in scope.events().rev() {
+        if let Event::Applied { index, .. } = event
+            && node == raft.id
+        {
+            return current.max(*index);
+        }
+    }
+    current
+}
+
+/// Counts a candidate's own vote too, which the protocol records only once it is on disk.
+pub(super) fn vote_count(candidate: NodeId, votes: &[NodeId]) -> usize {
+    votes.len() + usize::from(!votes.contains(&candidate))
+}
+
+/// `commit` returns the index up to which a server's entries are drawn as committed.
+pub(super) fn logs_panel<'a>(
+    scope: &Scope<'a>,
+    name: fn(&Scope, &Command) -> String,
+    commit: fn(&Scope, &Instance<RaftNode>) -> u64,
+) -> Panel {
+    let mut commits: SortedMap<NodeId, u64> = SortedMap::new();
+    for raft in &scope.all::<RaftNode>() {
+        commits.insert(raft.id, commit(scope, raft));
+    }
     let compacted = recently_sent(scope);
     let entry_at = |raft: &Instance<'a, RaftNode>, index: u64| {
         log(raft).get(index).or(compacted.get(&index).copied().filter(|_| index <= log(raft).snapshot().index))
     };
     let cell = |raft: &Instance<'a, RaftNode>, index: u64| {
-        let snapshot = log(raft).snapshot().index;
         let Some(entry) = entry_at(raft, index) else {
             return Some(Chip::light("snapshot", Hue::Plain).with_short_text("snap"));
         };
-        // The commit index is volatile. Of a server that is down, only the snapshot is known to be committed.
-        let commit = raft.state.map_or(snapshot, |state| state.server.commit_index());
-        let fill = if index <= commit { Fill::Solid } else { Fill::Dashed };
+        let is_committed = commits.get(&raft.id).is_some_and(|commit| index <= *commit);
+        let fill = if is_committed { Fill::Solid } else { Fill::Dashed };
         let chip = Chip::new(name(scope, &entry.command), term_hue(entry.term), fill);
         Some(chip.with_short_text(format!("t{}", entry.term)))
     };
     let label = |raft: &Instance<RaftNode>| {
         let Some(server) = raft.state.map(|state| &state.server) else { return scope.label(raft.id) };
         let note = match server.role() {
-            Role::Candidate { votes, .. } => tr!("{} of {} votes", votes.len(), server.members().len()),
+            Role::Candidate { votes, .. } => tr!("{} of {} votes", vote_count(raft.id, votes), server.members().len()),
             _ => tr!("term {}", server.term()),
         };
         scope.label(raft.id).note(note, term_hue(server.term())).star(matches!(server.role(), Role::Leader(_)))
@@ -113,7 +141,7 @@ pub(in crate::systems) fn applied_post(node: &Node, conversation: u32, position:
 }
 
 /// Returns each Raft server with the number of chat messages that it has applied, if it is running.
-pub(in crate::systems) fn stored_posts(scope: &Scope) -> Vec<(crate::sim::NodeId, Option<u64>)> {
+pub(in crate::systems) fn stored_posts(scope: &Scope) -> Vec<(NodeId, Option<u64>)> {
     let stored = |raft: &Instance<RaftNode>| Some(raft.state?.server.machine().board().logs().total());
     scope.all().iter().map(|raft| (raft.id, stored(raft))).collect()
 }

@@ -6,7 +6,7 @@ use crate::common::kv::{self, Op};
 use crate::common::panels::command_label;
 use crate::common::state_machine::Command;
 use crate::model::state::{
-    Bar, Card, CardLine, Chip, Fill, Hue, LOG_WINDOW_DURATION, Label, Panel, Row, Scope, Widget, format_duration, ratio,
+    Bar, Card, CardLine, Chip, Hue, LOG_WINDOW_DURATION, Label, Panel, Row, Scope, Widget, format_duration, ratio,
 };
 use crate::model::{Event, Message, OpPhase, OpValue, RecordKind};
 use crate::sim::{Micros, NodeId};
@@ -110,11 +110,7 @@ pub(in crate::systems) fn log_cards(logs: &Panel) -> Vec<Card> {
         let items = cells.rev().filter_map(|(column, cell)| {
             // A plain cell stands for an entry that was compacted.
             let (index, chip) = (&column.title, cell.as_ref().filter(|chip| chip.hue != Hue::Plain)?);
-            let detail = match chip.fill {
-                Fill::Solid if chip.hue == Hue::Bad => tr!("#{index} conflict"),
-                Fill::Dashed | Fill::Light if !row.label.down => tr!("#{index} pending"),
-                _ => format!("#{index}"),
-            };
+            let detail = if chip.hue == Hue::Bad { format!("≠ #{index}") } else { format!("#{index}") };
             Some(CardLine::Item(Chip::new(chip.text.trim_start_matches("≠ "), chip.hue, chip.fill), detail))
         });
         Some(Card { lines: items.take(CARD_ITEMS).collect(), ..Card::new(row.label.node?) })
@@ -133,8 +129,8 @@ pub(in crate::systems) fn silence(scope: &Scope, monitor: NodeId, members: &[Nod
     let is_up = !scope.label(monitor).down;
     // Gaps between heartbeats are not worth showing.
     let longest = members.iter().filter_map(silence).max().filter(|(time, _)| is_up && time.0 * 3 > timeout.0);
-    let text = longest.map(|(time, member)| tr!("{} silent {}", scope.name(member), format_duration(time)));
-    let text = text.or(is_up.then(|| tr!("heartbeats arrive")));
+    let text = longest.map(|(time, _)| tr!("silent {}", format_duration(time)));
+    let text = text.or(is_up.then(|| tr!("in contact")));
     let share = longest.map_or(0.0, |(time, _)| ratio(time.0, timeout.0).min(1.0));
     CardLine::Gauge(Bar::new(Label::default(), share, Hue::Caution, text.unwrap_or_default()))
 }

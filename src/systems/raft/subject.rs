@@ -7,12 +7,13 @@ use crate::sim::NodeId;
 
 use super::node::RaftNode;
 use super::protocol::{Message as Raft, Role};
-use super::state::{log, logs_panel, term_hue};
+use super::state::{known_commit, log, logs_panel, term_hue, vote_count};
 use super::store_words::{client_cards, client_message, command, log_cards};
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "raft-votes", cards: vote_cards, message, event: election_event },
     Subject { id: "raft-entries", cards: entry_cards, message, event: log_event },
+    Subject { id: "raft-logs", cards: log_cards_without_timers, message, event: log_event },
 ];
 
 /// Returns a card with a server's role and term.
@@ -34,11 +35,11 @@ fn vote_cards(scope: &Scope) -> Vec<Card> {
         let server = &raft.state?.server;
         let chip = match (server.role(), server.leader(), server.vote()) {
             (Role::Candidate { votes, .. }, ..) => {
-                Chip::dashed(tr!("{} of {} votes", votes.len(), server.members().len()), Hue::Caution)
+                Chip::dashed(tr!("{} of {} votes", vote_count(raft.id, votes), server.members().len()), Hue::Caution)
             }
             (Role::Leader(_), ..) => Chip::solid(tr!("won the vote"), Hue::Good),
-            (_, Some(leader), _) => Chip::light(tr!("follows {}", scope.name(leader)), Hue::Plain),
-            (Role::Follower, _, Some(vote)) => Chip::light(tr!("voted for {}", scope.name(vote)), Hue::Caution),
+            (_, Some(_), _) => Chip::light(tr!("has a leader"), Hue::Plain),
+            (Role::Follower, _, Some(_)) => Chip::light(tr!("has voted"), Hue::Caution),
             _ => Chip::dashed(tr!("no leader"), Hue::Caution),
         };
         Some(role_card(raft).line(CardLine::Item(chip, String::new())))
@@ -46,10 +47,42 @@ fn vote_cards(scope: &Scope) -> Vec<Card> {
     scope.all().iter().map(|raft| card(raft).unwrap_or_else(|| role_card(raft))).collect()
 }
 
+/// Returns the index up to which a server's log is committed, whether or not that server has learned it yet.
+fn committed_prefix(scope: &Scope, raft: &Instance<RaftNode>) -> u64 {
+    let mut committed = 0;
+    for other in &scope.all::<RaftNode>() {
+        let index = known_commit(scope, other).min(log(raft).last());
+        // By Log Matching, two logs with the same term at an index agree up to that index.
+        let term = log(other).term(index.max(log(other).snapshot().index));
+        if other.id == raft.id || term.is_some() && term == log(raft).term(index) {
+            committed = committed.max(index);
+        }
+    }
+    committed
+}
+
+fn entry_name(scope: &Scope, entry: &Command) -> String {
+    if *entry == Command::Noop { tr!("empty") } else { command(scope, entry) }
+}
+
+/// The role is in the note, so that a low card keeps its log.
 fn entry_cards(scope: &Scope) -> Vec<Card> {
-    let with_role = |card: Card| Some(Card { lines: card.lines, ..role_card(&scope.get(card.node)?) });
-    let servers = log_cards(&logs_panel(scope, command)).into_iter().filter_map(with_role);
-    servers.chain(client_cards(scope, "kv-client")).collect()
+    let mut cards = Vec::new();
+    for card in log_cards(&logs_panel(scope, entry_name, committed_prefix)) {
+        let Some(raft) = scope.get::<RaftNode>(card.node) else { continue };
+        let role = role_card(&raft);
+        let note = match raft.state.map(|state| &state.server) {
+            Some(server) if matches!(server.role(), Role::Leader(_)) => tr!("leads term {}", server.term()),
+            _ => role.headline,
+        };
+        cards.push(card.note(note, role.hue));
+    }
+    cards.extend(client_cards(scope, "kv-client"));
+    cards
+}
+
+fn log_cards_without_timers(scope: &Scope) -> Vec<Card> {
+    entry_cards(scope).into_iter().map(|card| Card { hides_timer: true, ..card }).collect()
 }
 
 fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {
@@ -74,7 +107,7 @@ fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<
         }
         Raft::AppendEntries { entries, .. } => match &**entries {
             [] => return None,
-            [entry] => tr!("append {}", command(scope, &entry.command)),
+            [entry] => tr!("append {}", entry_name(scope, &entry.command)),
             _ => tr!("append {} entries", entries.len()),
         },
         Raft::AppendEntriesReply { success: true, beat: false, index, .. } => tr!("stored #{index}"),
