@@ -1,7 +1,7 @@
 //! The money in a transfer: the banks' balances, the coordinator's votes and decision, and the words for the messages.
 
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Scope, Subject};
-use crate::model::{Event, Message};
+use crate::model::{Event, Icon, Message};
 use crate::sim::NodeId;
 
 use super::coordinator::TxCoordinator;
@@ -31,22 +31,32 @@ fn last_decision(scope: &Scope, id: NodeId) -> Option<bool> {
     })
 }
 
+fn disk_line(coordinator: &Instance<TxCoordinator>) -> CardLine {
+    let on_disk = if coordinator.disk.has_decision() { tr!("decision on disk") } else { tr!("no decision on disk") };
+    CardLine::Item(Chip::dashed(on_disk, Hue::Plain), String::new())
+}
+
+fn has_begun_transfer(scope: &Scope, id: NodeId) -> bool {
+    scope.events().any(|(_, node, event)| node == id && matches!(event, Event::Transaction(_)))
+}
+
 fn coordinator_card(scope: &Scope, coordinator: &Instance<TxCoordinator>) -> Card {
     let card = Card::new(coordinator.id);
     let Some(state) = coordinator.state else {
-        let on_disk =
-            if coordinator.disk.has_decision() { tr!("decision on disk") } else { tr!("no decision on disk") };
-        return card.line(CardLine::Item(Chip::dashed(on_disk, Hue::Plain), String::new()));
+        return card.line(disk_line(coordinator));
     };
     let vote = |(bank, has_voted): (NodeId, bool)| match has_voted {
-        true => CardLine::Item(Chip::light(scope.name(bank), Hue::Good), tr!("voted yes")),
-        false => CardLine::Item(Chip::dashed(scope.name(bank), Hue::Plain), tr!("no vote yet")),
+        true => CardLine::Item(Chip::light(scope.name(bank), Hue::Good), "Yes".to_owned()),
+        false => CardLine::Item(Chip::dashed(scope.name(bank), Hue::Plain), "?".to_owned()),
     };
     let votes = state.protocol.votes();
     match last_decision(scope, coordinator.id) {
-        _ if !votes.is_empty() => Card { lines: votes.into_iter().map(vote).collect(), ..card },
+        _ if !votes.is_empty() => {
+            Card { lines: votes.into_iter().map(vote).collect(), ..card }.note(tr!("counts votes"), Hue::Plain)
+        }
         Some(true) => card.headline(tr!("Commit")).note(tr!("decided"), Hue::Good),
         Some(false) => card.headline(tr!("Abort")).note(tr!("decided"), Hue::Caution),
+        None if has_begun_transfer(scope, coordinator.id) => card.line(disk_line(coordinator)),
         None => card.note(tr!("no transfer"), Hue::Plain),
     }
 }
@@ -68,7 +78,7 @@ fn bank_card(scope: &Scope, bank: &Instance<TxParticipant>) -> Card {
         (_, Some(false)) => (tr!("aborted"), Hue::Caution),
         (_, None) => (String::new(), Hue::Plain),
     };
-    Card::new(bank.id).headline(headline).note(note, hue)
+    Card::new(bank.id).picture(Icon::Landmark).headline(headline).note(note, hue)
 }
 
 fn message(_: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<String> {
