@@ -2,7 +2,7 @@
 
 use crate::common::kv;
 use crate::model::state::{Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Subject, format_duration, ratio};
-use crate::model::{ComponentKind, Event, Message, OpPhase};
+use crate::model::{ComponentKind, Event, Icon, Message, OpPhase};
 use crate::sim::{CompactSort, Micros, NodeId};
 use crate::systems::raft::store_words::{CARD_ITEMS, assignment, client_cards, client_message, client_step, silence};
 
@@ -11,7 +11,8 @@ use super::replica::{Fencing, KvReplica};
 use super::view_manager::ViewManager;
 
 pub(super) const SUBJECTS: &[Subject] = &[
-    Subject { id: "backup-copies", cards: |scope| cards(scope, latest_writes), message, event },
+    Subject { id: "backup-copies", cards: copy_cards, message, event },
+    Subject { id: "backup-stale-reads", cards: copy_cards, message: stale_read_message, event },
     Subject { id: "backup-roles", cards: |scope| cards(scope, |_, _| Vec::new()), message, event },
     Subject { id: "backup-lease", cards: |scope| cards(scope, lease), message, event },
 ];
@@ -36,10 +37,8 @@ fn cards(scope: &Scope, lines: fn(&Scope, &Instance<KvReplica>) -> Vec<CardLine>
             None => String::new(),
         };
         let (note, hue) = match lease_left(scope, replica) {
-            Some(Micros::ZERO) => (tr!("refuses requests"), Hue::Bad),
-            None if primaries > 1 && role(replica) == Some(Role::Primary) => {
-                (tr!("1 of {primaries} primaries"), Hue::Bad)
-            }
+            Some(Micros::ZERO) => (tr!("not serving"), Hue::Bad),
+            None if primaries > 1 && role(replica) == Some(Role::Primary) => (tr!("one of {primaries}"), Hue::Bad),
             _ => (tr_count!(replica.disk.state.last.position, "{} write", "{} writes"), Hue::Plain),
         };
         Card { lines: lines(scope, replica), ..Card::new(replica.id).headline(headline).note(note, hue) }
@@ -49,10 +48,22 @@ fn cards(scope: &Scope, lines: fn(&Scope, &Instance<KvReplica>) -> Vec<CardLine>
             return Card::new(manager.id);
         };
         let gauge = silence(scope, manager.id, &[primary], manager.config.patience);
-        Card::new(manager.id).note(tr!("primary: {}", scope.name(primary)), Hue::Plain).line(gauge)
+        let card = Card::new(manager.id).picture(Icon::Eye);
+        if manager.state.is_some() { card.line(gauge) } else { card }
     };
     let managers = scope.all();
     replicas.iter().map(replica).chain(managers.iter().map(manager)).chain(client_cards(scope, "kv-client")).collect()
+}
+
+/// Moves each replica's role into its note, so that a low card keeps its writes.
+fn copy_cards(scope: &Scope) -> Vec<Card> {
+    let mut cards = cards(scope, latest_writes);
+    for card in &mut cards {
+        if scope.get::<KvReplica>(card.node).is_some() {
+            card.note = std::mem::take(&mut card.headline);
+        }
+    }
+    cards
 }
 
 /// Returns the latest view that began to serve, with the position of the last write that it began with.
@@ -91,7 +102,7 @@ fn latest_writes(scope: &Scope, replica: &Instance<KvReplica>) -> Vec<CardLine> 
             _ if is_primary && copies().any(|copy| copy.view > written.view) => {
                 CardLine::Item(Chip::dashed(text, Hue::Bad), tr!("stale"))
             }
-            1 => CardLine::Item(Chip::dashed(text, hue), tr!("only here")),
+            1 => CardLine::Item(Chip::dashed(text, hue), tr!("1 copy")),
             _ => CardLine::Item(Chip::solid(text, hue), String::new()),
         }
     };
@@ -120,6 +131,26 @@ fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<
         Message::PrimaryCopy(Backup::Appoint { view, .. }) => tr!("primary: {}", scope.name(view.primary)),
         _ => return None,
     })
+}
+
+/// Leaves out the replies to reads, unless a newer primary has overwritten their value.
+fn stale_read_message(scope: &Scope, ends: [NodeId; 2], sent: &Message) -> Option<String> {
+    let label = message(scope, ends, sent);
+    let Message::Kv(kv::Message::Done { value, .. }) = sent else { return label };
+    let sender = scope.get::<KvReplica>(ends[0])?;
+    let mut is_read = false;
+    for (key, (held, written)) in sender.disk.state.held.iter() {
+        if Some(*held) != *value || label != Some(assignment(scope, *key, *value)) {
+            continue;
+        }
+        is_read = true;
+        for other in &scope.all::<KvReplica>() {
+            if other.disk.state.held.get(key).is_some_and(|(_, copy)| copy.view > written.view) {
+                return label;
+            }
+        }
+    }
+    if is_read { Some(String::new()) } else { label }
 }
 
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
