@@ -14,6 +14,7 @@ use super::state::{accepted, command, last_learned};
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "paxos-lists", cards: |scope| cards(scope, list_card), message, event },
     Subject { id: "paxos-ballots", cards: |scope| cards(scope, ballot_card), message, event: ballot_event },
+    Subject { id: "paxos-orders", cards: |scope| cards(scope, order_card), message: order_message, event },
 ];
 
 /// Names a client's request. Each client orders its own dish, and its later orders are numbered.
@@ -52,23 +53,21 @@ fn promise_card(scope: &Scope, paxos: &Instance<PaxosNode>) -> Card {
     let Some(server) = server else { return card };
     let count = server.acceptors().len();
     match (server.phase(), server.in_flight.values().next()) {
-        (Phase::Beginning(_), _) => card.note(tr!("{} of {count} promised", 0), Hue::Caution),
-        (Phase::Preparing { promised, .. }, _) => {
-            card.note(tr!("{} of {count} promised", promised.len()), Hue::Caution)
-        }
+        (Phase::Beginning(_), _) => card.note(tr!("{}/{count} promises", 0), Hue::Caution),
+        (Phase::Preparing { promised, .. }, _) => card.note(tr!("{}/{count} promises", promised.len()), Hue::Caution),
         (Phase::Proposing(_), Some(proposal)) => {
-            card.note(tr!("{} of {count} accepted", proposal.accepted_by.len()), Hue::Caution)
+            card.note(tr!("{}/{count} accepted", proposal.accepted_by.len()), Hue::Caution)
         }
         (Phase::Proposing(_), None) => card.note(tr!("leader"), Hue::Good),
         (Phase::Resting, _) if promised.node != paxos.id => card.note(tr!("overtaken"), Hue::Bad),
         (Phase::Resting, _) => card.note(tr!("waiting"), Hue::Caution),
         _ if promised.round == 0 || promised.node == paxos.id => card,
-        _ => card.note(tr!("promised to {}", scope.name(promised.node)), Hue::Plain),
+        _ => card.note(tr!("from {}", scope.name(promised.node)), Hue::Plain),
     }
 }
 
 fn ballot_card(scope: &Scope, paxos: &Instance<PaxosNode>) -> Card {
-    let chosen = Chip::solid(tr!("#{} chosen", last_learned(paxos)), Hue::Good);
+    let chosen = Chip::solid(tr!("{} chosen", last_learned(paxos)), Hue::Good);
     promise_card(scope, paxos).line(CardLine::Item(chosen, String::new()))
 }
 
@@ -79,7 +78,7 @@ fn list_card(scope: &Scope, paxos: &Instance<PaxosNode>) -> Card {
         let chip = command(paxos, index).map(|value| order(scope, value));
         if index > learned {
             let chip = chip?;
-            return Some(CardLine::Item(Chip::dashed(chip.text, chip.hue), tr!("#{index} accepted")));
+            return Some(CardLine::Item(Chip::dashed(chip.text, chip.hue), format!("#{index}")));
         }
         let is_rival = |other: &Instance<PaxosNode>| {
             let values = command(paxos, index).zip(command(other, index));
@@ -87,12 +86,27 @@ fn list_card(scope: &Scope, paxos: &Instance<PaxosNode>) -> Card {
         };
         let chip = chip.unwrap_or_else(|| Chip::light("…", Hue::Plain));
         let hue = chip.hue.bad_if(scope.all().iter().any(is_rival));
-        Some(CardLine::Item(Chip::solid(chip.text, hue), tr!("#{index} chosen")))
+        Some(CardLine::Item(Chip::solid(chip.text, hue), format!("#{index}")))
     };
     let mut lines: Vec<CardLine> = (last.saturating_sub(CARD_ITEMS as u64 - 1) + 1..=last).filter_map(item).collect();
     let waiting = paxos.state.and_then(|state| state.server.next_command()).map(|value| order(scope, value));
-    lines.extend(waiting.map(|chip| CardLine::Item(chip, tr!("to propose"))));
+    lines.extend(waiting.map(|chip| CardLine::Item(chip, tr!("waits"))));
     Card { lines, ..promise_card(scope, paxos) }
+}
+
+/// Returns a card with the list alone, for a reader who has not met ballots yet.
+fn order_card(scope: &Scope, paxos: &Instance<PaxosNode>) -> Card {
+    Card { lines: list_card(scope, paxos).lines, hides_star: true, hides_timer: true, ..Card::new(paxos.id) }
+}
+
+fn order_message(scope: &Scope, ends: [NodeId; 2], sent: &Message) -> Option<String> {
+    match sent {
+        Message::Paxos(Paxos::Accept { instance, value, .. }) => {
+            Some(tr!("{} as #{instance}?", order(scope, value).text))
+        }
+        Message::Paxos(Paxos::Prepare { .. } | Paxos::Promise { .. } | Paxos::Refused { .. }) => Some(String::new()),
+        _ => message(scope, ends, sent),
+    }
 }
 
 fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {
@@ -102,7 +116,7 @@ fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<
         Message::Kv(kv::Message::Done { number, .. }) => tr!("{} is saved", dish(scope, to, *number).text),
         Message::Paxos(Paxos::Promise { accepted, .. }) => tr!("promise; I have {}", name(&accepted.first()?.2)),
         Message::Paxos(Paxos::Accept { ballot, value, .. }) => tr!("accept {}, ballot {}", name(value), ballot.round),
-        Message::Paxos(Paxos::Refused { ballot }) => tr!("no, I promised {}", scope.name(ballot.node)),
+        Message::Paxos(Paxos::Refused { ballot }) => tr!("no, I promised ballot {}", ballot.round),
         Message::Paxos(Paxos::Chosen { instance, value }) => tr!("#{instance} is {}", name(value)),
         _ => return None,
     })
