@@ -16,12 +16,7 @@ use super::state::{named_panels, persistent_state};
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "pbft-replies", cards: reply_cards, message, event: reply_event },
-    Subject {
-        id: "pbft-phases",
-        cards: |scope| with_roles(scope, named_panels(scope, command)[0].cards()),
-        message,
-        event: reply_event,
-    },
+    Subject { id: "pbft-phases", cards: phase_cards, message, event: reply_event },
     Subject {
         id: "pbft-order",
         cards: |scope| with_roles(scope, log_cards(&named_panels(scope, command)[1])),
@@ -36,7 +31,7 @@ fn role_card(replica: &Instance<PbftReplica>) -> Card {
     let card = Card::new(replica.id).headline(if is_primary { tr!("primary") } else { tr!("backup") });
     match replica.config.lies {
         ByzantineBehavior::None if persistent_state(replica).changing => {
-            card.note(tr!("wants a new primary"), Hue::Caution)
+            card.note(tr!("timed out"), Hue::Caution)
         }
         ByzantineBehavior::None => card.note(tr!("honest"), Hue::Plain),
         ByzantineBehavior::Silent => card.note(tr!("hacked: silent"), Hue::Bad),
@@ -44,9 +39,34 @@ fn role_card(replica: &Instance<PbftReplica>) -> Card {
     }
 }
 
+/// Adds each replica's note, but no headline, so that a low card keeps its lines.
 fn with_roles(scope: &Scope, cards: Vec<Card>) -> Vec<Card> {
-    let with_role = |card: Card| Some(Card { lines: card.lines, ..role_card(&scope.get(card.node)?) });
-    cards.into_iter().filter_map(with_role).collect()
+    let mut noted = Vec::new();
+    for card in cards {
+        let Some(replica) = scope.get(card.node) else { continue };
+        let role = role_card(&replica);
+        let note = if role.hue == Hue::Plain { role.headline } else { role.note };
+        noted.push(card.note(note, role.hue));
+    }
+    noted
+}
+
+/// Shows the latest request, and the votes that each replica has for it in the two rounds.
+fn phase_cards(scope: &Scope) -> Vec<Card> {
+    let mut cards = named_panels(scope, command)[0].cards();
+    for card in &mut cards {
+        let mut lines = Vec::new();
+        for (round, line) in card.lines.iter().enumerate() {
+            let CardLine::Chips(_, chips) = line else { continue };
+            let Some(chip) = chips.first() else { continue };
+            lines.push(match round {
+                0 => CardLine::Item(chip.clone(), String::new()),
+                _ => CardLine::Item(Chip::new(tr!("round {round}"), chip.hue, chip.fill), chip.text.clone()),
+            });
+        }
+        card.lines = lines;
+    }
+    with_roles(scope, cards)
 }
 
 /// Returns whether no client has recently written this value.
@@ -59,7 +79,7 @@ fn reply_cards(scope: &Scope) -> Vec<Card> {
     let key = scope.events().rev().find_map(|(.., event)| client_step(event)).map(|(_, key, ..)| key);
     let replica = |replica: &Instance<PbftReplica>| {
         let held = key.map(|key| assignment(scope, key, persistent_state(replica).machine.read(key)));
-        role_card(replica).headline(held.unwrap_or_default())
+        Card { hides_star: true, ..role_card(replica).headline(held.unwrap_or_default()) }
     };
     let client = |mut card: Card| {
         let mut replies = Vec::new();
@@ -92,6 +112,23 @@ fn reply_cards(scope: &Scope) -> Vec<Card> {
     scope.all().iter().map(replica).chain(client_cards(scope, PbftClient::KIND).into_iter().map(client)).collect()
 }
 
+/// Returns whether a primary that equivocates has nonetheless sent every backup the same request for a number.
+fn is_truthful_liar(scope: &Scope, primary: NodeId, wanted: u64) -> bool {
+    if scope.get::<PbftReplica>(primary).is_none_or(|replica| replica.config.lies != ByzantineBehavior::Equivocates) {
+        return false;
+    }
+    let mut first = None;
+    for record in scope.records(LOG_WINDOW_DURATION).rev().take_while(|record| record.at == scope.now()) {
+        if let RecordKind::Sent { message: Message::Pbft(Pbft::PrePrepare { seq, command, .. }), .. } = &record.what
+            && (record.node, *seq) == (primary, wanted)
+            && *first.get_or_insert(command) != command
+        {
+            return false;
+        }
+    }
+    true
+}
+
 fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {
     let Message::Pbft(message) = message else { return None };
     Some(match message {
@@ -99,6 +136,7 @@ fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<
             client_message(scope, to, &kv::Message::Ask { number: *number, key: *key, op: *op })?
         }
         Pbft::Reply { answer, .. } => client_message(scope, to, answer)?,
+        Pbft::PrePrepare { seq, .. } if is_truthful_liar(scope, from, *seq) => String::new(),
         Pbft::PrePrepare { seq, command: value, .. } => tr!("#{seq} is {}", command(scope, value)),
         Pbft::Prepare { seq, mark, .. } => {
             let (_, value, _) = persistent_state(&scope.get(from)?).slots.get(seq)?.proposal.as_ref()?;
