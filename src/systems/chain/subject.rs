@@ -1,5 +1,6 @@
 //! The subjects of chain replication's lesson: the values that each server holds, and the updates that it has skipped.
 
+use crate::common::kv;
 use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, Scope, Subject};
 use crate::model::{Event, Message, OpPhase};
 use crate::sim::NodeId;
@@ -15,8 +16,8 @@ use super::state::HUE;
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "chain-values", cards: |scope| cards(scope, values), message, event },
-    Subject { id: "chain-gaps", cards: |scope| cards(scope, gaps), event, ..Subject::NONE },
-    Subject { id: "chain-reads", cards: |scope| cards(scope, values), message, event: read_event },
+    Subject { id: "chain-gaps", cards: gap_cards, message: gap_message, event },
+    Subject { id: "chain-reads", cards: |scope| cards(scope, values), message: read_message, event: read_event },
     Subject { id: "chain-messages", message, event, ..Subject::NONE },
 ];
 
@@ -47,10 +48,23 @@ fn cards(scope: &Scope, lines: fn(&Scope, &Instance<ChainNode>) -> Vec<CardLine>
     let master = |master: &Instance<ChainMaster>| {
         let Some(view) = &master.disk.view else { return Card::new(master.id) };
         let gauge = silence(scope, master.id, &view.chain, master.config.patience);
-        Card::new(master.id).headline(tr!("chain: {}", members(scope, view))).line(gauge)
+        Card::new(master.id).headline(tr!("chain of {}", view.chain.len())).line(gauge)
     };
     let (servers, masters) = (scope.all(), scope.all());
     servers.iter().map(server).chain(masters.iter().map(master)).chain(client_cards(scope, "kv-client")).collect()
+}
+
+/// Moves each server's role into its note, so that a low card keeps its writes. Clients get no cards, because they name
+/// writes by value and not by number.
+fn gap_cards(scope: &Scope) -> Vec<Card> {
+    let mut cards = cards(scope, gaps);
+    cards.retain(|card| !card.lines.is_empty() || scope.get::<ChainNode>(card.node).is_some());
+    for card in &mut cards {
+        if scope.get::<ChainNode>(card.node).is_some() {
+            card.note = std::mem::take(&mut card.headline);
+        }
+    }
+    cards
 }
 
 fn tail<'a>(scope: &Scope<'a>) -> Option<Instance<'a, ChainNode>> {
@@ -66,8 +80,8 @@ fn values(scope: &Scope, server: &Instance<ChainNode>) -> Vec<CardLine> {
         };
         // A tail that is still joining has yet to receive what its predecessor committed.
         let is_pending = tail.as_ref().is_some_and(|tail| tail.disk.held > 0 && is_ahead(tail));
-        let (fill, detail) = if is_pending { (Fill::Dashed, tr!("pending")) } else { (Fill::Solid, tr!("committed")) };
-        Some(CardLine::Item(Chip::new(assignment(scope, key, Some(value)), HUE, fill), detail))
+        let fill = if is_pending { Fill::Dashed } else { Fill::Solid };
+        Some(CardLine::Item(Chip::new(assignment(scope, key, Some(value)), HUE, fill), String::new()))
     };
     (0..KEYS).filter_map(item).collect()
 }
@@ -75,11 +89,12 @@ fn values(scope: &Scope, server: &Instance<ChainNode>) -> Vec<CardLine> {
 /// Lists the writes that a server has, as ranges between its gaps.
 fn gaps(scope: &Scope, server: &Instance<ChainNode>) -> Vec<CardLine> {
     let item = |first: u64, last: u64, is_stored: bool| {
-        let text = if first == last { format!("#{first}") } else { format!("#{first}–{last}") };
-        match is_stored {
-            true => CardLine::Item(Chip::light(text, HUE), tr!("stored")),
-            false => CardLine::Item(Chip::dashed(text, Hue::Bad), tr!("skipped")),
-        }
+        let range = if first == last { first.to_string() } else { format!("{first}–{last}") };
+        let chip = match is_stored {
+            true => Chip::light(tr!("has #{range}"), HUE),
+            false => Chip::dashed(tr!("lacks #{range}"), Hue::Bad),
+        };
+        CardLine::Item(chip, String::new())
     };
     let (mut lines, mut next) = (Vec::new(), 1);
     for gap in scope.observer::<SkippedUpdates>().map_or(&[][..], |skipped| skipped.gaps(server.id)) {
@@ -100,6 +115,46 @@ fn message(scope: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<Str
         Message::Chain(Chain::Appoint { view, .. }) => tr!("chain: {}", members(scope, view)),
         _ => return None,
     })
+}
+
+fn gap_message(_: &Scope, _: [NodeId; 2], sent: &Message) -> Option<String> {
+    matches!(sent, Message::Kv(kv::Message::Ask { op: kv::Op::Write(_), .. })).then(|| tr!("write"))
+}
+
+/// Leaves out every reply but the head's with a value that the tail lacks, and the tail's with a value that is older
+/// than one that a client has read.
+fn read_message(scope: &Scope, ends: [NodeId; 2], sent: &Message) -> Option<String> {
+    let label = message(scope, ends, sent);
+    let Message::Kv(kv::Message::Done { value, .. }) = sent else { return label };
+    let (sender, tail) = (scope.get::<ChainNode>(ends[0])?, tail(scope)?);
+    for key in 0..KEYS {
+        if label != Some(assignment(scope, key, *value)) {
+            continue;
+        }
+        let version = scope.version_number(key, *value);
+        let is_notable = match role(&sender) {
+            Some(Role::Head) => version > scope.version_number(key, tail.disk.machine.read(key)),
+            Some(Role::Tail) => version < newest_read(scope, key),
+            _ => false,
+        };
+        if is_notable {
+            return label;
+        }
+    }
+    Some(String::new())
+}
+
+/// Returns the highest version of a key that a client has recently read.
+fn newest_read(scope: &Scope, key: u32) -> Option<u64> {
+    let mut newest = None;
+    for (.., event) in scope.events() {
+        if let Some((OpPhase::Ok, read, value, true)) = client_step(event)
+            && read == key
+        {
+            newest = newest.max(scope.version_number(key, value));
+        }
+    }
+    newest
 }
 
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
