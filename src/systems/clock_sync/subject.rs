@@ -1,7 +1,7 @@
 //! The subjects of the clock synchronization lesson: what each clock reads, and the timestamps of a register.
 
-use crate::model::state::{Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Subject, format_duration};
-use crate::model::{Event, Message};
+use crate::model::state::{Bar, Card, CardLine, Chip, Hue, Instance, Label, Picture, Scope, Subject, format_duration};
+use crate::model::{Event, Icon, Message};
 use crate::sim::{Micros, NodeId, fixed};
 
 use super::client::TimeClient;
@@ -12,11 +12,28 @@ use super::state::{client_offset, format_signed};
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "clock-readings", cards: clock_cards, message, event: clock_event },
+    Subject { id: "clock-faces", cards: face_cards, message, event: clock_event },
+    Subject { id: "clock-answers", cards: answer_cards, message, event: clock_event },
     Subject { id: "write-timestamps", cards: register_cards, message, event: register_event },
 ];
 
 /// Half the width of the gauges of a client's answers, in microseconds.
 const GAUGE_EXTENT: f32 = 1_100_000.0;
+
+/// A rim and one hand, which points up.
+#[rustfmt::skip]
+const CLOCK_FACE: Icon = Icon(&[
+    &[
+        (120, 10), (141, 12), (162, 18), (181, 29), (198, 42), (211, 59), (222, 78), (228, 99), (230, 120),
+        (228, 141), (222, 162), (211, 181), (198, 198), (181, 211), (162, 222), (141, 228), (120, 230), (99, 228),
+        (78, 222), (59, 211), (42, 198), (29, 181), (18, 162), (12, 141), (10, 120), (12, 99), (18, 78),
+        (29, 59), (42, 42), (59, 29), (78, 18), (99, 12), (120, 10),
+    ],
+    &[(120, 136), (120, 30)],
+]);
+
+/// The time in which the hand of a clock face turns once, in microseconds.
+const HAND_PERIOD: i64 = 1_000_000;
 
 fn seconds(reading: Reading, digits: u32) -> String {
     format!("{} s", fixed(reading as f64 / 1e6, digits))
@@ -51,6 +68,33 @@ fn clock_cards(scope: &Scope) -> Vec<Card> {
     for client in scope.all::<TimeClient>() {
         let offset = client_offset(client.node, scope.now()).map(|(offset, _)| offset);
         cards.push(Card { lines: answers(scope, &client), ..clock_card(scope, client.id, offset, 3, 50_000) });
+    }
+    cards
+}
+
+/// Adds a face to each clock, so that an offset shows as an angle between two hands.
+fn face_cards(scope: &Scope) -> Vec<Card> {
+    let mut cards = clock_cards(scope);
+    for card in &mut cards {
+        let Some(node) = scope.world.node(card.node) else { continue };
+        let offset = match client_offset(node, scope.now()) {
+            Some((offset, _)) => offset,
+            None => node.clock.ahead(scope.now()),
+        };
+        let reading = scope.now().0 as i64 + offset;
+        let turn = reading.rem_euclid(HAND_PERIOD) as f32 / HAND_PERIOD as f32;
+        card.picture = Some(Picture { turn, ..Picture::from(CLOCK_FACE) });
+    }
+    cards
+}
+
+/// Leaves out the clients' own readings, to make room for the answer of every server.
+fn answer_cards(scope: &Scope) -> Vec<Card> {
+    let mut cards = clock_cards(scope);
+    for card in &mut cards {
+        if scope.get::<TimeClient>(card.node).is_some() {
+            card.headline.clear();
+        }
     }
     cards
 }
@@ -117,18 +161,26 @@ fn register_cards(scope: &Scope) -> Vec<Card> {
         cards.push(if card.hue == Hue::Plain { card.note("", Hue::Plain) } else { card });
     }
     for register in scope.all::<StampedRegister>() {
-        let mut card = Card::new(register.id);
+        let mut card = Card::new(register.id).picture(Icon::Database);
         if let Some(state) = register.state
-            && let Some((writer, stamp)) = state.writer.zip(state.timestamp)
+            && let Some(stamp) = state.timestamp
         {
-            let lost = Chip::light(tr!("lost writes"), Hue::Plain.bad_if(state.lost_updates > 0));
-            card =
-                card.headline(tr!("holds {}", seconds(stamp, 1))).note(tr!("from {}", scope.name(writer)), Hue::Plain);
-            card.lines.push(CardLine::Item(lost, state.lost_updates.to_string()));
+            card.lines.push(CardLine::Item(Chip::light(tr!("stored"), Hue::Plain), seconds(stamp, 1)));
+            if let Some(lost) = last_lost_write(scope, register.id) {
+                card.lines.push(CardLine::Item(Chip::light(tr!("discarded"), Hue::Bad), seconds(lost, 1)));
+            }
         }
         cards.push(card);
     }
     cards
+}
+
+/// Returns the timestamp of the latest write that a register discarded in favor of an earlier write.
+fn last_lost_write(scope: &Scope, register: NodeId) -> Option<Reading> {
+    scope.events().rev().find_map(|(_, node, event)| match event {
+        Event::TimeSync(ClockSyncEvent::OlderWins { dropped, .. }) if node == register => Some(*dropped),
+        _ => None,
+    })
 }
 
 fn register_event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
