@@ -1,12 +1,12 @@
 //! The subjects of the logical clocks lesson: wall-clock times, Lamport and vector timestamps, and the money.
 
 use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
-use crate::model::{Event, Message, RecordKind};
-use crate::sim::{NodeId, Time, fixed};
+use crate::model::{Event, Icon, Message, RecordKind};
+use crate::sim::{Micros, NodeId, Time, fixed};
 
 use super::auditor::Auditor;
 use super::branch::Branch;
-use super::clocks::{LogicalTime, ReceiveRule};
+use super::clocks::LogicalTime;
 use super::protocol::{BankEvent, ChannelPayload, JournalEntry, Message as BankMessage, SnapshotMethod, SnapshotMode};
 
 pub(super) const SUBJECTS: &[Subject] = &[
@@ -40,6 +40,9 @@ pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "money", cards: money_cards, message: money_message, event: money_event },
 ];
 
+/// How long after a snapshot is complete the branches show their recorded balances instead of the current ones.
+const RECORD_DISPLAY_TIME: Micros = Micros::secs(2);
+
 fn coins(amount: u64) -> String {
     tr_count!(amount, "{} coin", "{} coins")
 }
@@ -70,8 +73,8 @@ fn send<'a>(scope: &Scope<'a>, ends: [NodeId; 2], seq: u64) -> Option<(Time, u64
 fn wall_clock_cards(scope: &Scope) -> Vec<Card> {
     let mut cards = Vec::new();
     for Instance { id, node, .. } in scope.all::<Branch>() {
-        cards
-            .push(Card::new(id).headline(seconds(node.clock.read(scope.now()))).note(tr!("its own clock"), Hue::Plain));
+        let card = Card::new(id).picture(Icon::Landmark).headline(seconds(node.clock.read(scope.now())));
+        cards.push(card.note(tr!("its own clock"), Hue::Plain));
     }
     for auditor in scope.all::<Auditor>() {
         let card = Card::new(auditor.id).note(tr!("sorted by time"), Hue::Plain);
@@ -97,7 +100,7 @@ fn sorted_log(scope: &Scope, auditor: NodeId) -> Vec<CardLine> {
         let Some(sent) = entries.iter().find(|entry| entry.paid && id(entry) == id(receipt)) else { continue };
         let Some((_, amount, _)) = send(scope, [sent.from, sent.to], sent.number) else { continue };
         let hue = Hue::Plain.bad_if(receipt.wall < sent.wall);
-        for (entry, text) in [(*sent, tr!("send {}", coins(amount))), (*receipt, tr!("receive {}", coins(amount)))] {
+        for (entry, text) in [(*sent, tr!("sent {}", coins(amount))), (*receipt, tr!("got {}", coins(amount)))] {
             let index = lines.partition_point(|(other, _)| other.wall <= entry.wall);
             lines.insert(index, (entry, CardLine::Item(Chip::light(text, hue), seconds(entry.wall))));
         }
@@ -117,26 +120,31 @@ fn wall_clock_event(scope: &Scope, node: NodeId, event: &Event) -> Option<String
         .then(|| tr!("{} receives at {} what was sent at {}", scope.name(node), seconds(received), seconds(sent)))
 }
 
+/// Shows each branch's counter, and the two timestamps of the last transfer that it received.
 fn lamport_cards(scope: &Scope) -> Vec<Card> {
-    let card = |branch: &Instance<Branch>| {
-        let card = Card::new(branch.id).headline(tr!("counter {}", branch.disk.clock.lamport));
-        let card = match branch.config.receipt {
-            ReceiveRule::Maximum => card.note(tr!("uses the fix"), Hue::Good),
-            ReceiveRule::Own => card.note(tr!("only adds 1"), Hue::Plain),
-        };
-        let receipts = scope.events().rev().filter_map(|(_, node, event)| match event {
-            Event::Branch(BankEvent::Got { from, number, stamp, .. }) if node == branch.id => {
-                let (sent, received) = (send(scope, [*from, node], *number)?.2.lamport, stamp.lamport);
-                let chip = Chip::light(tr!("sent at {sent}"), Hue::Good.bad_if(received <= sent));
-                Some(CardLine::Item(chip, tr!("got at {received}")))
-            }
-            _ => None,
-        });
-        let mut lines: Vec<CardLine> = receipts.take(3).collect();
-        lines.reverse();
-        Card { lines, ..card }
-    };
-    scope.all::<Branch>().iter().map(card).collect()
+    let mut cards = Vec::new();
+    for branch in scope.all::<Branch>() {
+        let mut card = Card::new(branch.id).headline(tr!("counter {}", branch.disk.clock.lamport));
+        if let Some((sent, received)) = last_receipt(scope, branch.id) {
+            let hue = Hue::Good.bad_if(received <= sent);
+            card = card
+                .line(CardLine::Item(Chip::light(tr!("sent at"), hue), sent.to_string()))
+                .line(CardLine::Item(Chip::light(tr!("got at"), hue), received.to_string()))
+                .note(if received <= sent { tr!("wrong order") } else { tr!("right order") }, hue);
+        }
+        cards.push(card);
+    }
+    cards
+}
+
+/// Returns the Lamport timestamps of the send and the receipt of the last transfer to a branch.
+fn last_receipt(scope: &Scope, branch: NodeId) -> Option<(u64, u64)> {
+    scope.events().rev().find_map(|(_, node, event)| match event {
+        Event::Branch(BankEvent::Got { from, number, stamp, .. }) if node == branch => {
+            Some((send(scope, [*from, node], *number)?.2.lamport, stamp.lamport))
+        }
+        _ => None,
+    })
 }
 
 fn lamport_event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
@@ -151,7 +159,7 @@ fn vector_cards(scope: &Scope) -> Vec<Card> {
     let card = |branch: &Instance<Branch>| {
         let other = branches.iter().find(|other| other.id != branch.id).unwrap_or(branch);
         let (own, theirs, name) = (&branch.disk.clock.vector, &other.disk.clock.vector, scope.name(other.id));
-        let card = Card::new(branch.id).headline(own.to_string());
+        let card = Card::new(branch.id).picture(Icon::Landmark).headline(own.to_string());
         let card = match (own.is_at_most(theirs), theirs.is_at_most(own)) {
             (true, true) => card,
             (true, false) => card.note(tr!("before {name}"), Hue::Plain),
@@ -161,8 +169,8 @@ fn vector_cards(scope: &Scope) -> Vec<Card> {
         branches.iter().enumerate().fold(card, |card, (index, process)| {
             let count = own.get(process.id);
             let fill = if count > theirs.get(process.id) { Fill::Solid } else { Fill::Light };
-            let chip = Chip::new(count, Hue::nth(index), fill);
-            card.line(CardLine::Chips(tr!("events of {}", scope.name(process.id)), vec![chip]))
+            let chip = Chip::new(tr!("events in {}", scope.name(process.id)), Hue::nth(index), fill);
+            card.line(CardLine::Item(chip, count.to_string()))
         })
     };
     branches.iter().map(card).collect()
@@ -180,32 +188,33 @@ fn money_cards(scope: &Scope) -> Vec<Card> {
                 card.headline(tr!("total {}", "?")).note(tr!("{received} of {expected} reports"), Hue::Plain)
             }
             (None, Some(totals)) => {
-                latest = Some(totals.snapshot);
+                if was_just_totaled(scope, auditor.id) {
+                    latest = Some(totals.snapshot);
+                }
                 let (total, due) = (totals.total, totals.due);
                 let note = match () {
-                    () if total < due => tr!("{} missing", coins(due - total)),
-                    () if total > due => tr!("{} too many", coins(total - due)),
+                    () if total < due => tr!("{} missing", due - total),
+                    () if total > due => tr!("{} too many", total - due),
                     () => tr!("exact"),
                 };
-                let moving = match auditor.config.method {
-                    SnapshotMethod::Markers => totals.under_way.to_string(),
-                    _ => tr!("ignored"),
-                };
-                card.headline(tr!("total {}", total))
-                    .note(note, Hue::Good.bad_if(total != due))
-                    .line(item(tr!("balances"), total - totals.under_way))
-                    .line(item(tr!("in transit"), moving))
+                let mut card = card.headline(tr!("total {}", total)).note(note, Hue::Good.bad_if(total != due));
+                if auditor.config.method == SnapshotMethod::Markers {
+                    card.lines.push(item(tr!("balances"), total - totals.under_way));
+                    card.lines.push(item(tr!("in transit"), format!("+{}", totals.under_way)));
+                }
+                card
             }
             (None, None) => card.headline(tr!("total {}", "?")),
         });
     }
     for branch in scope.all::<Branch>() {
         let mut card = Card::new(branch.id).headline(coins(branch.disk.balance));
+        card.hides_star = true;
         let mut in_transit = 0;
         for (.., event) in scope.events().filter(|(_, node, _)| *node == branch.id) {
             match event {
                 Event::Branch(BankEvent::Recorded { snapshot, balance }) if Some(*snapshot) == latest => {
-                    card = card.headline(tr!("recorded {balance}"));
+                    card = card.headline(coins(*balance)).note(tr!("recorded"), Hue::Plain);
                 }
                 Event::Branch(BankEvent::Closed { snapshot, channels }) if Some(*snapshot) == latest => {
                     in_transit = channels.iter().map(|(_, amount)| amount).sum();
@@ -222,6 +231,12 @@ fn money_cards(scope: &Scope) -> Vec<Card> {
         cards.push(card);
     }
     cards
+}
+
+fn was_just_totaled(scope: &Scope, auditor: NodeId) -> bool {
+    scope.records(RECORD_DISPLAY_TIME).any(|record| {
+        record.node == auditor && matches!(record.what, RecordKind::Fact(Event::Branch(BankEvent::Totalled { .. })))
+    })
 }
 
 fn item(name: String, value: impl ToString) -> CardLine {
