@@ -1,8 +1,8 @@
 //! The subjects of the failure detector lessons: how long each peer has been silent, and SWIM's news about members.
 
-use crate::model::state::{Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Subject, format_duration, ratio};
+use crate::model::state::{Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Subject, ratio};
 use crate::model::{Event, Message};
-use crate::sim::{NodeId, Status, fixed};
+use crate::sim::{Micros, NodeId, Status, fixed};
 
 use super::member::{Member, RunningDetector};
 use super::state::belief;
@@ -55,6 +55,10 @@ fn belief_cards(scope: &Scope) -> Vec<Card> {
     cards
 }
 
+fn seconds(duration: Micros) -> String {
+    format!("{} s", fixed(duration.0 as f64 / 1e6, 1))
+}
+
 fn silence_cards(scope: &Scope) -> Vec<Card> {
     let card = |member: &Instance<Member>| {
         let mut card = Card::new(member.id);
@@ -67,7 +71,7 @@ fn silence_cards(scope: &Scope) -> Vec<Card> {
             let silence = detector.silence(*id, member.node.clock.read(scope.now())).unwrap_or_default();
             let (text, hue) = match peer.update.standing {
                 MemberStatus::Faulty => (tr!("failed"), Hue::Bad),
-                _ => (format!("{} s", fixed(silence.0 as f64 / 1e6, 1)), Hue::Good),
+                _ => (seconds(silence), Hue::Good),
             };
             let share = (TIMEOUT_POSITION * ratio(silence.0, timeout.0)).min(1.0);
             let bar = Bar::new(Label::new(scope.name(*id)), share, hue, text);
@@ -75,7 +79,7 @@ fn silence_cards(scope: &Scope) -> Vec<Card> {
             longest = longest.max(Some((silence, timeout)));
         }
         // An adaptive detector has a timeout for each peer. The one for the longest silence matters.
-        card.note(longest.map_or(String::new(), |(_, timeout)| tr!("timeout {}", format_duration(timeout))), Hue::Plain)
+        card.note(longest.map_or(String::new(), |(_, timeout)| tr!("timeout {}", seconds(timeout))), Hue::Plain)
     };
     scope.all::<Member>().iter().map(card).collect()
 }
@@ -126,7 +130,7 @@ fn news_cards(scope: &Scope) -> Vec<Card> {
             }
             _ if card.lines.is_empty() => card.note(tr!("all alive"), Hue::Plain),
             Some(Some(from)) => card.note(tr!("from {}", scope.name(from)), Hue::Plain),
-            Some(None) => card.note(tr!("by its own ping"), Hue::Caution),
+            Some(None) => card.note(tr!("its own ping"), Hue::Caution),
             None => card,
         }
     };
