@@ -133,7 +133,7 @@ fn badge(node: &Node, _: Time) -> Option<Badge> {
     let count = |status| entries.iter().filter(|update| update.standing == status).count();
     Some(match (count(MemberStatus::Suspect), count(MemberStatus::Faulty)) {
         (0, 0) => Badge::default().caption(""),
-        (0, dead) => Badge::default().caption(tr!("{dead} failed")),
+        (0, dead) => Badge::default().caption(tr!("{dead} failed")).colored(Hue::Series(0), false),
         (suspects, _) => Badge::default().caption(tr!("{suspects} suspected")).colored(Hue::Caution, false),
     })
 }
