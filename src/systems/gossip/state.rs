@@ -79,7 +79,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             "solid: infected and spreading · pale: stopped spreading",
             Grid::lists(rows),
         ),
-        Panel::new("epidemic", PanelPriority::Detail, "Epidemic curve", "", scope.log_plot("", vec![curve])),
+        Panel::new("epidemic", PanelPriority::Detail, "Peers with the update", "", scope.log_plot("", vec![curve])),
     ]
 }
 

@@ -7,7 +7,10 @@ use crate::sim::NodeId;
 use super::peer::Peer;
 use super::protocol::{DeletionMode, Entry, GossipEvent, Message as Gossip, SpreadMode};
 
-pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "update", cards, message, event }];
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "update", cards, message, event },
+    Subject { id: "update-messages", message, event, ..Subject::NONE },
+];
 
 /// More peers keep their usual shapes, whose colors show the same.
 const MAX_CARDS: usize = 8;
