@@ -2,7 +2,7 @@
 
 use crate::common::kv::{self, Op};
 use crate::model::state::{Card, Hue, Scope, Subject};
-use crate::model::{Event, Message, OpPhase};
+use crate::model::{Event, Icon, Message, OpPhase};
 use crate::sim::NodeId;
 use crate::systems::{crdt, raft};
 
@@ -21,7 +21,9 @@ fn cards(scope: &Scope) -> Vec<Card> {
     let mut cards = Vec::new();
     for store in stores(scope) {
         for replica in &store.replicas {
-            let card = Card::new(replica.id).headline(replica.value.map(likes).unwrap_or_default());
+            let mut card = Card::new(replica.id).picture(Icon::Database);
+            card.headline = replica.value.map(likes).unwrap_or_default();
+            card.hides_timer = true;
             cards.push(match replica.value.map(|value| store.acknowledged().saturating_sub(value)) {
                 None => card,
                 Some(0) => card.note(tr!("up to date"), Hue::Good),
@@ -29,7 +31,8 @@ fn cards(scope: &Scope) -> Vec<Card> {
             });
         }
         for client in &store.clients {
-            let card = Card::new(client.id).headline(tr!("added {}", client.experience.acknowledged_increments));
+            let added = client.experience.acknowledged_increments;
+            let card = Card::new(client.id).picture(Icon::User).headline(tr!("added {}", added));
             cards.push(match client.experience.last_read {
                 _ if client.experience.is_failing => card.note(tr!("no answer"), Hue::Bad),
                 Some(total) => card.note(tr!("last read {}", total), Hue::Plain),
@@ -52,7 +55,7 @@ fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
             tr!("do you agree?")
         }
         Message::Raft(raft::protocol::Message::AppendEntriesReply { success: true, beat: false, .. }) => tr!("agreed"),
-        Message::Crdt(crdt::protocol::Message::Merge(state)) => tr!("I know of {}", likes(state.counter.value())),
+        Message::Crdt(crdt::protocol::Message::Merge(_)) => tr!("the likes I know of"),
         _ => return None,
     })
 }
