@@ -3,7 +3,7 @@
 use crate::model::state::{
     Bar, Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Label, Scope, Subject, owner_hue, ratio,
 };
-use crate::model::{Event, Message, RecordKind};
+use crate::model::{Event, Icon, Message, RecordKind};
 use crate::sim::{NodeId, fixed};
 
 use super::box_office::BoxOffice;
@@ -14,6 +14,7 @@ use super::protocol::{Guard, LeaseEvent, Message as LeaseMessage, SaleMessage};
 pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "tickets", cards, message, event }];
 
 const DISPLAYED_SALES: usize = 3;
+const DISPLAYED_ATTEMPTS: usize = 8;
 
 fn uses_tokens(scope: &Scope) -> bool {
     scope.authority::<Buyer>().is_some_and(|buyer| buyer.config.guard == Guard::FencingToken)
@@ -34,8 +35,24 @@ fn sales(scope: &Scope) -> Vec<(u64, NodeId, bool)> {
     sales
 }
 
+/// Returns a buyer's recent purchases, oldest first: the ticket that it got, or a cross for a refusal.
+fn attempts(scope: &Scope, buyer: NodeId) -> CardLine {
+    let mut chips = Vec::new();
+    for (.., event) in scope.events() {
+        match *event {
+            Event::Lease(LeaseEvent::Sold { ticket, by, .. }) if by == buyer => {
+                chips.push(Chip::solid(format!("#{ticket}"), Hue::Good));
+            }
+            Event::Lease(LeaseEvent::TurnedAway { by, .. }) if by == buyer => chips.push(Chip::light("×", Hue::Bad)),
+            _ => {}
+        }
+    }
+    chips.drain(..chips.len().saturating_sub(DISPLAYED_ATTEMPTS));
+    CardLine::Chips(String::new(), chips)
+}
+
 fn buyer_card(scope: &Scope, buyer: &Instance<Buyer>) -> Card {
-    let card = Card::new(buyer.id).headline("–");
+    let card = Card::new(buyer.id).picture(Icon::User);
     let Some(state) = buyer.state else { return card };
     let mut own_records = scope.records(LOG_WINDOW_DURATION).rev().filter(|record| record.node == buyer.id);
     let last_sale = own_records.find_map(|record| match &record.what {
@@ -43,27 +60,32 @@ fn buyer_card(scope: &Scope, buyer: &Instance<Buyer>) -> Card {
         | RecordKind::Arrived { message: Message::Sale(sale), .. } => Some(sale),
         _ => None,
     });
-    let with_ticket = |ticket: u64, note, hue| Card::new(buyer.id).headline(tr!("ticket {ticket}")).note(note, hue);
+    let with_ticket = |ticket: u64, note, hue| card.clone().headline(tr!("ticket {ticket}")).note(note, hue);
     let card = match (state.phase, last_sale) {
         (Phase::Working { ticket }, _) => with_ticket(ticket, tr!("paying"), Hue::Plain),
         (Phase::Buying, Some(SaleMessage::Buy { ticket, .. })) => with_ticket(*ticket, tr!("buying"), Hue::Plain),
         (Phase::Idle, Some(SaleMessage::Sold { ticket, .. })) => with_ticket(*ticket, tr!("bought"), Hue::Good),
         (Phase::Idle, Some(SaleMessage::Refused { .. })) => card.note(tr!("refused"), Hue::Caution),
-        (Phase::AcquiringLease, _) => card.note(tr!("waits for the lock"), Hue::Plain),
+        (Phase::AcquiringLease, _) => card.note(tr!("waits in line"), Hue::Plain),
         (Phase::Reading, _) => card.note(tr!("reading"), Hue::Plain),
         _ => card,
     };
+    if buyer.config.guard == Guard::CompareAndSet {
+        return card.line(attempts(scope, buyer.id));
+    }
     let Some(lease) = state.lease else { return card };
     let name = if uses_tokens(scope) { tr!("token {}", lease.token) } else { tr!("lock") };
+    let expired = if uses_tokens(scope) { tr!("old") } else { tr!("expired") };
     let service = scope.authority::<LockService>().and_then(|service| service.state);
     card.line(match service.is_none_or(|service| service.protocol.holder() == (Some(buyer.id), lease.token)) {
         true => CardLine::Item(Chip::solid(name, hue(scope, buyer.id)), String::new()),
-        false => CardLine::Item(Chip::dashed(name, Hue::Bad), tr!("expired")),
+        false => CardLine::Item(Chip::dashed(name, Hue::Bad), expired),
     })
 }
 
 fn lock_card(scope: &Scope, service: &Instance<LockService>) -> Card {
-    let card = Card::new(service.id);
+    // The gauge shows the timer.
+    let card = Card { hides_timer: true, ..Card::new(service.id).picture(Icon::Lock) };
     let Some(state) = service.state else { return card };
     let waiting = state.protocol.waiting();
     let card = card.note(if waiting > 0 { tr!("{waiting} waiting") } else { String::new() }, Hue::Plain);
@@ -75,15 +97,15 @@ fn lock_card(scope: &Scope, service: &Instance<LockService>) -> Card {
 }
 
 fn office_card(scope: &Scope, office: &Instance<BoxOffice>) -> Card {
-    let mut card = Card::new(office.id).headline(tr!("next: ticket {}", office.disk.last_ticket + 1));
+    let mut card = Card::new(office.id).picture(Icon::Ticket).headline(tr!("next: #{}", office.disk.last_ticket + 1));
     if uses_tokens(scope) && office.config.fencing {
-        card = card.note(tr!("highest token: {}", office.disk.max_token), Hue::Plain);
+        card = card.note(tr!("saw token {}", office.disk.max_token), Hue::Plain);
     }
     for (ticket, buyer, is_repeat) in sales(scope).into_iter().rev().take(DISPLAYED_SALES) {
         let chip = Chip::light(tr!("ticket {ticket}"), hue(scope, buyer).bad_if(is_repeat));
         card = card.line(CardLine::Item(chip, scope.name(buyer).to_owned()));
         if is_repeat {
-            card = card.note(tr!("ticket {ticket} sold twice"), Hue::Bad);
+            card = card.note(tr!("sold twice"), Hue::Bad);
         }
     }
     card
@@ -106,6 +128,7 @@ fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
             tr!("buy ticket {ticket}, token {token}")
         }
         (Message::Sale(SaleMessage::Buy { ticket, .. }), _) => tr!("buy ticket {ticket}"),
+        (Message::Sale(SaleMessage::Sold { .. }), _) => tr!("it is yours"),
         (Message::Sale(SaleMessage::Refused { .. }), true) => tr!("refused: old token"),
         (Message::Sale(SaleMessage::Refused { .. }), false) => tr!("refused: already sold"),
         _ => return None,
