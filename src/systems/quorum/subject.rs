@@ -2,7 +2,7 @@
 
 use crate::common::kv::{self, Op};
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Scope, Subject};
-use crate::model::{ComponentKind, Event, Message, OpPhase, OpValue};
+use crate::model::{ComponentKind, Event, Family, Icon, Message, OpPhase, OpValue, find_kind};
 use crate::sim::{NodeId, fixed};
 
 use super::node::QuorumNode;
@@ -11,6 +11,7 @@ use super::state::Operations;
 
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "stored-versions", cards, message, event },
+    Subject { id: "writers-and-readers", cards: cards_with_clients, message, event },
     Subject { id: "versioned-requests", message, event, ..Subject::NONE },
 ];
 
@@ -44,8 +45,8 @@ fn status(scope: &Scope, key: u32, stored: Option<&Version>) -> Option<(String, 
     Some(match stored.filter(|stored| stored.stamp >= stamp) {
         None => (tr!("lacks {confirmed}"), Hue::Caution),
         Some(stored) if stored.stamp == stamp => (tr!("up to date"), Hue::Good),
-        Some(stored) if number(stored.value) < number(value) => (tr!("discarded {confirmed}"), Hue::Bad),
-        Some(_) => (tr!("not confirmed"), Hue::Plain),
+        Some(stored) if number(stored.value) < number(value) => (tr!("lost {confirmed}"), Hue::Bad),
+        Some(_) => (tr!("unconfirmed"), Hue::Plain),
     })
 }
 
@@ -63,19 +64,52 @@ fn card(scope: &Scope, node: &Instance<QuorumNode>) -> Card {
     }
     let stored = node.disk.get(0).last();
     let (note, hue) = status(scope, 0, stored).unwrap_or_default();
-    card = card.headline(value_name(scope, 0, stored.map(|version| version.value))).note(note, hue);
-    let clock = node.node.clock.read(scope.now());
+    let value = value_name(scope, 0, stored.map(|version| version.value));
+    card = card.picture(Icon::Database).headline(value).note(note, hue);
     if let Some(stored) = stored.filter(|_| shows_timestamps(scope)) {
-        let line = |label, time, hue| CardLine::Chips(label, vec![Chip::light(tr!("{} s", seconds(time)), hue)]);
-        let hue = |time| if time > scope.now().0 { Hue::Caution } else { Hue::Plain };
-        card = card.line(line(tr!("stamp"), stored.stamp.time, hue(stored.stamp.time)));
-        card = card.line(line(tr!("clock"), clock.0, hue(clock.0)));
+        let hue = if stored.stamp.time > scope.now().0 { Hue::Caution } else { Hue::Plain };
+        let stamp = Chip::light(tr!("{} s", seconds(stored.stamp.time)), hue);
+        card = card.line(CardLine::Chips(tr!("stamp"), vec![stamp]));
     }
     card
 }
 
 fn cards(scope: &Scope) -> Vec<Card> {
     scope.all::<QuorumNode>().iter().map(|node| card(scope, node)).collect()
+}
+
+/// Shows a client's latest request, and how it ended.
+fn client_card(scope: &Scope, client: NodeId) -> Card {
+    let card = Card::new(client).picture(Icon::User);
+    let latest = scope.events().rev().find(|(_, node, _)| *node == client);
+    let Some((.., Event::Operation { step, op, key: Some(key), value, .. })) = latest else { return card };
+    let number = if let Some(OpValue::Number(number)) = value { Some(*number) } else { None };
+    let value = value_name(scope, *key as u32, number);
+    let is_read = *op == "read";
+    let card = card.headline(if is_read { tr!("read") } else { tr!("write {}", value) });
+    match step {
+        OpPhase::Invoke => card.note(tr!("waiting"), Hue::Plain),
+        OpPhase::Fail | OpPhase::Info => card.note(tr!("failed"), Hue::Bad),
+        OpPhase::Ok if !is_read => card.note(tr!("confirmed"), Hue::Good),
+        OpPhase::Ok => {
+            let card = card.headline(tr!("read {}", value));
+            let reply = scope.observer::<Operations>().and_then(|operations| operations.replies.get(&client));
+            match reply.and_then(|reply| reply.missed) {
+                Some(missed) => card.note(tr!("missed {}", scope.version(*key as u32, missed)), Hue::Bad),
+                None => card.note(tr!("up to date"), Hue::Good),
+            }
+        }
+    }
+}
+
+fn cards_with_clients(scope: &Scope) -> Vec<Card> {
+    let mut cards = cards(scope);
+    for (id, node) in scope.world.nodes() {
+        if find_kind(node.kind).is_some_and(|kind| kind.family == Family::People) {
+            cards.push(client_card(scope, id));
+        }
+    }
+    cards
 }
 
 fn message(scope: &Scope, [_, to]: [NodeId; 2], message: &Message) -> Option<String> {
