@@ -1,7 +1,7 @@
 //! The replicas as counters of likes, and as shopping carts.
 
 use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, Scope, Subject};
-use crate::model::{Event, Message, RecordKind};
+use crate::model::{Event, Icon, Message, RecordKind};
 use crate::sim::NodeId;
 
 use super::protocol::{Message as Crdt, State, count};
@@ -83,7 +83,7 @@ fn likes_card(scope: &Scope, replica: &Instance<CrdtReplica>) -> Card {
     let is_current =
         scope.all::<CrdtReplica>().iter().all(|other| other.disk.state.counter.value() == state.counter.value());
     let (note, hue) = if is_current { (tr!("same as the others"), Hue::Plain) } else { (tr!("differs"), Hue::Caution) };
-    Card::new(replica.id).headline(likes(state)).note(note, hue)
+    Card::new(replica.id).picture(Icon::Heart).headline(likes(state)).note(note, hue)
 }
 
 fn entries_card(scope: &Scope, replica: &Instance<CrdtReplica>) -> Card {
@@ -93,7 +93,7 @@ fn entries_card(scope: &Scope, replica: &Instance<CrdtReplica>) -> Card {
         CardLine::Chips(tr!("at {}", scope.name(owner.id)), vec![Chip::new(entry, Hue::nth(index), fill)])
     };
     let lines = scope.all().iter().take(MAX_ENTRIES).enumerate().map(line).collect();
-    Card { lines, ..Card::new(replica.id).headline(likes(&replica.disk.state)) }
+    Card { lines, ..Card::new(replica.id).picture(Icon::Heart).headline(likes(&replica.disk.state)) }
 }
 
 fn item(element: u64) -> String {
@@ -138,5 +138,5 @@ fn cart_card(scope: &Scope, replica: &Instance<CrdtReplica>) -> Card {
     if card.lines.is_empty() {
         card = card.line(CardLine::Item(Chip::dashed(tr!("empty"), Hue::Plain), String::new()));
     }
-    card.headline(tr!("Cart")).note(latest.unwrap_or_default(), Hue::Plain)
+    card.picture(Icon::User).headline(tr!("Cart")).note(latest.unwrap_or_default(), Hue::Plain)
 }
