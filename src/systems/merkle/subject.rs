@@ -1,7 +1,7 @@
 //! The subjects of anti-entropy: what a comparison costs and repairs, and the deleted keys that it brings back.
 
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
-use crate::model::{Event, Message, RecordKind};
+use crate::model::{Event, Icon, Message, RecordKind};
 use crate::sim::NodeId;
 use crate::systems::gossip::protocol::{Entry, GossipEvent};
 
@@ -26,7 +26,7 @@ fn key_count(count: usize) -> String {
 fn cards(scope: &Scope, fill: &dyn Fn(Card, &Instance<MerkleReplica>, &Replica) -> Card) -> Vec<Card> {
     let card = |node: &Instance<MerkleReplica>| {
         let keys = node.disk.rows().values().filter(|entry| entry.value.is_some()).count();
-        let card = Card::new(node.id).headline(key_count(keys));
+        let card = Card::new(node.id).picture(Icon::Database).headline(key_count(keys));
         if let Some(replica) = replica(node) { fill(card, node, replica) } else { card }
     };
     scope.all::<MerkleReplica>().iter().map(card).collect()
@@ -73,7 +73,7 @@ fn comparison_cards(scope: &Scope) -> Vec<Card> {
             0 => tr!("{bytes} bytes", bytes = cost.bytes),
             hashes => tr_count!(hashes, "{} hash", "{} hashes"),
         };
-        card.lines.insert(0, CardLine::Chips(tr!("comparison"), vec![Chip::solid(text, Hue::Series(0))]));
+        card.lines.insert(0, CardLine::Item(Chip::solid(text, Hue::Series(0)), tr!("sent")));
     }
     cards
 }
@@ -93,17 +93,18 @@ fn delete_cards(scope: &Scope) -> Vec<Card> {
     });
     let deletes: Vec<&Entry> = deletes.collect();
     cards(scope, &|card, _, own| {
-        let (mut tombstones, mut undead) = (Vec::new(), Vec::new());
+        let mut tombstones = 0;
+        let mut undead = Vec::new();
         for entry in own.items() {
             if entry.value.is_none() {
-                tombstones.push(Chip::dashed(entry.key, Hue::Plain));
+                tombstones += 1;
             } else if deletes.iter().any(|delete| delete.key == entry.key && delete.stamp > entry.stamp) {
                 undead.push(Chip::solid(entry.key, Hue::Bad));
             }
         }
-        let note = if undead.is_empty() { String::new() } else { tr!("deleted, but here: {}", undead.len()) };
-        let card = card.note(note, Hue::Bad).line(CardLine::Chips(tr!("tombstones"), tombstones));
-        card.line(CardLine::Chips(String::new(), undead))
+        let note = if undead.is_empty() { String::new() } else { tr!("{} once deleted", undead.len()) };
+        let tombstones = CardLine::Item(Chip::dashed(tr!("tombstones"), Hue::Plain), tombstones.to_string());
+        card.note(note, Hue::Bad).line(tombstones).line(CardLine::Chips(String::new(), undead))
     })
 }
 
