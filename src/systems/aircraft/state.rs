@@ -78,8 +78,7 @@ fn pitch_panel(scope: &Scope, airframe: NodeId) -> Panel {
     let points = samples.iter().map(Sample::point).map(|(at, pitch)| (at, pitch / 1e3)).collect();
     let line = |name: &str, hue, points| Series { name: name.to_owned(), hue, points, is_line: true };
     let limit = |pitch: i64| {
-        let ends = [scope.ago(PITCH_WINDOW), scope.ago(PITCH_WINDOW) + PITCH_WINDOW];
-        line("safe limit", Hue::Bad, ends.map(|at| (at, pitch as f64 / 1e3)).into())
+        line("safe limit", Hue::Bad, samples.iter().map(|sample| (sample.at, pitch as f64 / 1e3)).collect())
     };
     let series = vec![line("pitch", Hue::Series(0), points), limit(MAX_SAFE_PITCH), limit(-MAX_SAFE_PITCH)];
     Panel::new("pitch", PanelPriority::Detail, "Pitch of the aircraft", "", scope.plot(PITCH_WINDOW, "°", series))

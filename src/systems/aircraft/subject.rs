@@ -1,7 +1,7 @@
 //! The subjects of the aircraft's lesson: the angle that each unit passes on, and the first wrong one.
 
-use crate::model::state::{Card, Hue, Scope, Subject};
-use crate::model::{ComponentKind, Event, Message};
+use crate::model::state::{Card, Hue, Picture, Scope, Subject};
+use crate::model::{ComponentKind, Event, Icon, Message};
 use crate::sim::NodeId;
 use crate::systems::voting::Sensor;
 use crate::systems::voting::protocol::VoteEvent;
@@ -17,6 +17,10 @@ pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "flight-signals", message, event, ..Subject::NONE },
 ];
 
+/// An actuator that is further than this from the right command has been misled, in thousandths of a degree.
+const MISLED_THRESHOLD: u64 = 3_000;
+const MILLIDEGREES_PER_TURN: f32 = 360_000.0;
+
 /// Returns whether an event reports a wrong or missing output.
 fn is_defect(event: &Event) -> bool {
     match *event {
@@ -30,24 +34,62 @@ fn is_defect(event: &Event) -> bool {
     }
 }
 
+/// Returns an icon that is turned clockwise by an angle in thousandths of a degree.
+fn turned(icon: Icon, angle: i64) -> Picture {
+    Picture { icon, size: 1.0, turn: (angle as f32 / MILLIDEGREES_PER_TURN).rem_euclid(1.0) }
+}
+
+/// Returns the command that a correct computer gave in a round.
+fn right_command(scope: &Scope, wanted_round: u64) -> Option<i64> {
+    scope.events().rev().find_map(|(.., event)| match *event {
+        Event::Flight(FlightEvent::Commanded { round, wish, pitch, .. }) if round == wanted_round => {
+            Some(control_law(wish, pitch))
+        }
+        _ => None,
+    })
+}
+
+/// Returns what is wrong with a unit's latest output.
+fn trouble(scope: &Scope, unit: NodeId) -> Option<String> {
+    let (.., event) = scope.events().rev().find(|(_, node, _)| *node == unit)?;
+    match *event {
+        Event::Flight(FlightEvent::Commanded { broken: false, .. }) => is_defect(event).then(|| tr!("wrong way")),
+        Event::Flight(FlightEvent::Pushed { round, position, broken: false, .. }) => {
+            let error = position.abs_diff(right_command(scope, round)?);
+            (error > MISLED_THRESHOLD).then(|| tr!("misled"))
+        }
+        _ => is_defect(event).then(|| tr!("faulty")),
+    }
+}
+
+fn unit_card(scope: &Scope, unit: NodeId, output: Option<i64>, meaning: String) -> Card {
+    let card = Card { hides_timer: true, ..Card::new(unit) }.headline(output.map(degrees).unwrap_or_default());
+    match trouble(scope, unit) {
+        Some(trouble) => card.note(trouble, Hue::Bad),
+        None => card.note(meaning, Hue::Plain),
+    }
+}
+
 fn cards(scope: &Scope) -> Vec<Card> {
     let mut cards = Vec::new();
-    let mut add = |unit, output: Option<i64>, note: String, hue| {
-        cards.push(Card::new(unit).headline(output.map(degrees).unwrap_or_default()).note(note, hue));
-    };
     for sensor in readings(scope) {
-        add(sensor.node, sensor.value, tr!("measured pitch"), Hue::Plain);
+        cards.push(unit_card(scope, sensor.node, sensor.value, tr!("measured")).picture(Icon::Gauge));
     }
     for computer in scope.all::<FlightComputer>() {
-        add(computer.id, computer.state.and_then(|state| state.command), tr!("command"), Hue::Plain);
+        let command = computer.state.and_then(|state| state.command);
+        cards.push(unit_card(scope, computer.id, command, tr!("command")).picture(Icon::Cpu));
     }
     for actuator in scope.all::<Actuator>() {
-        add(actuator.id, actuator.state.map(|state| state.position), tr!("elevator"), Hue::Plain);
+        let position = actuator.state.map(|state| state.position);
+        let elevator = turned(Icon::Elevator, position.unwrap_or(0));
+        cards.push(unit_card(scope, actuator.id, position, tr!("elevator")).picture(elevator));
     }
     for airframe in scope.all::<Airframe>() {
+        let pitch = airframe.state.map_or(0, |state| state.pitch);
         let has_departed = airframe.state.is_some_and(|state| state.departed);
-        let note = if has_departed { tr!("out of control") } else { tr!("pitch") };
-        add(airframe.id, airframe.state.map(|state| state.pitch), note, Hue::Plain.bad_if(has_departed));
+        // Without a headline, the aircraft gets more of the card.
+        let card = Card { hides_timer: true, ..Card::new(airframe.id) }.picture(turned(Icon::Airliner, -pitch));
+        cards.push(card.note(tr!("pitch {}", degrees(pitch)), Hue::Plain.bad_if(has_departed)));
     }
     cards
 }
@@ -56,7 +98,7 @@ fn message(scope: &Scope, [from, _]: [NodeId; 2], message: &Message) -> Option<S
     let Message::Sample(sample) = message else { return None };
     Some(match scope.world.node(from)?.kind {
         Airframe::KIND | Sensor::KIND => tr!("pitch {}", degrees(sample.value)),
-        _ => tr!("elevator {}", degrees(sample.value)),
+        _ => degrees(sample.value),
     })
 }
 
