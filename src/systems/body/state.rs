@@ -1,10 +1,11 @@
 //! The state view of the body: the oxygen in each organ, and the levels in the blood that are regulated.
 
 use crate::model::state::{
-    Badge, Bar, Chip, Diagram, Fill, Hue, Label, Marker, Panel, PanelPriority, Sampler, Scope, Shape, StateView, Widget,
+    Badge, Bar, Chip, Diagram, Fill, Hue, Label, Marker, Panel, PanelPriority, Sample, Sampler, Scope, Series, Shape,
+    Source, StateView, Widget,
 };
 use crate::model::{Message, MessageRole, Node, WireMessage};
-use crate::sim::{NodeId, Time};
+use crate::sim::{Micros, NodeId, Time};
 
 use super::brain::Brain;
 use super::heart::Heart;
@@ -42,6 +43,8 @@ const OUTLINE: [(f32, f32); 14] = [
     (0.03, 1.0),
 ];
 const HEART_POSITION: (f32, f32) = (0.64, 0.42);
+/// The time that a plot of a flow covers.
+const FLOW_WINDOW: Micros = Micros::secs(250);
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let mirrored = OUTLINE.iter().rev().map(|(x, y)| (0.5 - x, *y));
@@ -97,7 +100,24 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         "Oxygen in ml per liter of blood · red: short of oxygen",
         body,
     );
-    [body].into_iter().chain(brains.first().and_then(|brain| brain.state).map(blood_panel)).collect()
+    let mut panels = vec![body];
+    panels.extend(brains.first().and_then(|brain| brain.state).map(blood_panel));
+    if let Some(lungs) = scope.all::<Lungs>().first() {
+        let plot = flow_plot(scope, lungs.id, subject::AIR, Hue::Series(0));
+        panels.push(Panel::new("airflow", PanelPriority::Detail, "Air breathed, in liters per minute", "", plot));
+    }
+    if let Some(heart) = scope.all::<Heart>().first() {
+        let plot = flow_plot(scope, heart.id, subject::BLOOD, Hue::Series(3));
+        panels.push(Panel::new("blood-flow", PanelPriority::Detail, "Blood pumped, in liters per minute", "", plot));
+    }
+    panels
+}
+
+/// Plots every report of a flow, in l/min.
+fn flow_plot(scope: &Scope, organ: NodeId, track: &str, hue: Hue) -> Widget {
+    let samples = scope.samples_of(Source::Node(organ), &[track], FLOW_WINDOW);
+    let points = samples.iter().map(Sample::point).map(|(at, flow)| (at, flow / 1e3)).collect();
+    scope.plot(FLOW_WINDOW, "", vec![Series { name: scope.name(organ).to_owned(), hue, points, is_line: true }])
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {

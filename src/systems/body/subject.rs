@@ -1,11 +1,14 @@
 //! The subjects of the body's lesson: the levels that its loops hold steady, and the effort that this takes.
 
-use crate::model::state::{Bar, Card, CardLine, Hue, Label, Scope, Source, Subject, Tracks, ratio};
-use crate::model::{Event, Message, Record, RecordKind, World};
+use crate::model::state::{
+    Bar, Card, CardLine, Hue, Label, Picture, Scope, Source, Subject, Tracks, format_duration, point_on_circle, ratio,
+};
+use crate::model::{Event, Icon, Message, Record, RecordKind, World};
 use crate::sim::{Micros, NodeId, fixed};
 
 use super::brain::Brain;
 use super::heart::Heart;
+use super::icons;
 use super::lungs::{BREAKING_POINT, Lungs};
 use super::metabolism::REPORT_INTERVAL;
 use super::organ::{Organ, OrganKind, REST_MUSCLE_OXYGEN};
@@ -16,10 +19,22 @@ pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "urea", cards: urea_cards, message: urea_message, ..Subject::NONE },
 ];
 
-const AIR: &str = "air a minute";
-const BLOOD: &str = "blood a minute";
+pub(super) const AIR: &str = "air a minute";
+pub(super) const BLOOD: &str = "blood a minute";
 const CARBON: &str = "carbon dioxide pressure";
 const UREA: &str = "urea in blood";
+
+/// A card mentions a feedback delay of at least this long.
+const NOTABLE_DELAY: Micros = Micros::secs(10);
+/// The periods of the drawn breath and heartbeat. The real ones would flicker, because the body plays sped up.
+const BREATH_PERIOD: Micros = Micros::secs(14);
+const BEAT_PERIOD: Micros = Micros::secs(7);
+/// The flow at which an organ is drawn largest, in ml/min.
+const FULL_FLOW: u64 = 20_000;
+/// The size of an organ's picture without flow, and what full flow adds to its mean and to its swing.
+const STILL_SIZE: f32 = 0.6;
+const FULL_GROWTH: f32 = 0.26;
+const FULL_SWING: f32 = 0.14;
 
 pub(super) fn sample_levels(record: &Record, _: &World, tracks: &mut Tracks) {
     if let RecordKind::Measure { name: name @ (AIR | BLOOD | CARBON | UREA), value } = record.what {
@@ -49,41 +64,62 @@ fn gauge(value: u64, max: u64, hue: Hue, text: String) -> CardLine {
     CardLine::Gauge(Bar::new(Label::default(), ratio(value, max), hue, text))
 }
 
+/// Returns an organ's picture, which is larger and swings further the more the organ moves.
+fn pulsing(scope: &Scope, icon: Icon, period: Micros, flow: u64) -> Picture {
+    let effort = ratio(flow.min(FULL_FLOW), FULL_FLOW).sqrt();
+    let (wave, _) = point_on_circle(ratio(scope.now().0 % period.0, period.0));
+    Picture { icon, size: STILL_SIZE + effort * (FULL_GROWTH + FULL_SWING * wave), turn: 0.0 }
+}
+
+fn organ_card(organ: NodeId, picture: impl Into<Picture>) -> Card {
+    Card { hides_timer: true, ..Card::new(organ) }.picture(picture)
+}
+
+fn heart_card(scope: &Scope, heart: NodeId) -> Card {
+    organ_card(heart, pulsing(scope, Icon::Heart, BEAT_PERIOD, levels(scope, heart, BLOOD).1))
+}
+
 fn breathing_cards(scope: &Scope) -> Vec<Card> {
     let mut cards = Vec::new();
     for brain in scope.all::<Brain>() {
-        let card = Card::new(brain.id).headline(tr!("CO2 {}", levels(scope, brain.id, CARBON).1));
-        cards.push(match brain.state.is_some_and(Brain::has_fainted) {
-            true => card.note(tr!("has fainted"), Hue::Bad),
-            false => card.note(tr!("target: 40"), Hue::Plain),
+        let card = organ_card(brain.id, Icon::Brain).headline(tr!("CO2 {}", levels(scope, brain.id, CARBON).1));
+        cards.push(if brain.state.is_some_and(Brain::has_fainted) {
+            card.note(tr!("has fainted"), Hue::Bad)
+        } else if brain.config.delay >= NOTABLE_DELAY {
+            card.note(tr!("acts {} late", format_duration(brain.config.delay)), Hue::Caution)
+        } else {
+            card.note(tr!("target: 40"), Hue::Plain)
         });
     }
     for lungs in scope.all::<Lungs>() {
         let requested = lungs.state.and_then(|state| state.requested_ventilation).map_or(0, |(air, _)| air);
-        let card = Card::new(lungs.id).headline(liters(levels(scope, lungs.id, AIR).1));
-        let urge = gauge(requested.into(), BREAKING_POINT.into(), Hue::Caution, tr!("urge to breathe"));
-        cards.push(match (lungs.config.hold, requested < BREAKING_POINT) {
-            (true, true) => card.note(tr!("breath held"), Hue::Caution).line(urge),
-            (true, false) => card.note(tr!("forced to breathe"), Hue::Good).line(urge),
-            (false, _) => card.note(tr!("air breathed"), Hue::Plain),
+        let (_, air) = levels(scope, lungs.id, AIR);
+        let card = organ_card(lungs.id, pulsing(scope, Icon::Lungs, BREATH_PERIOD, air)).headline(liters(air));
+        if !lungs.config.hold {
+            cards.push(card.note(tr!("air breathed"), Hue::Plain));
+            continue;
+        }
+        let card = card.line(gauge(requested.into(), BREAKING_POINT.into(), Hue::Caution, tr!("urge to breathe")));
+        cards.push(match air {
+            0 => card.note(tr!("breath held"), Hue::Caution),
+            _ => card.note(tr!("air breathed"), Hue::Plain),
         });
     }
     for heart in scope.all::<Heart>() {
-        let ((_, output), max) = (levels(scope, heart.id, BLOOD), heart.config.most.into());
-        let card = Card::new(heart.id).headline(liters(output)).note(tr!("blood pumped"), Hue::Plain);
-        cards.push(card.line(gauge(output, max, Hue::Series(3), String::new())));
+        let (_, output) = levels(scope, heart.id, BLOOD);
+        cards.push(heart_card(scope, heart.id).headline(liters(output)).note(tr!("blood flow"), Hue::Plain));
     }
     for muscles in scope.all::<Organ>().iter().filter(|organ| organ.config.part == OrganKind::Muscles) {
-        let (flow, deficit) = muscles.state.map_or((0, 0), |state| (state.vessels.flow, state.oxygen_deficit));
+        let deficit = muscles.state.map_or(0, |state| state.oxygen_deficit);
         let activity = match muscles.config.oxygen {
             0..=REST_MUSCLE_OXYGEN => tr!("at rest"),
             1_000.. => tr!("running hard"),
             _ => tr!("walking"),
         };
-        let card = Card::new(muscles.id).headline(activity);
+        let card = organ_card(muscles.id, icons::of_organ(OrganKind::Muscles)).headline(activity);
         cards.push(match deficit {
-            0 => card.note(tr!("ask for {}", liters(flow.into())), Hue::Plain),
-            _ => card.note(tr!("short of oxygen"), Hue::Bad),
+            0 => card.note(tr!("oxygen OK"), Hue::Plain),
+            _ => card.note(tr!("lack oxygen"), Hue::Bad),
         });
     }
     cards
@@ -126,18 +162,16 @@ fn urea_removal(scope: &Scope, kidney: NodeId) -> f64 {
 fn urea_cards(scope: &Scope) -> Vec<Card> {
     let level = scope.authority::<Brain>().map_or(0, |brain| levels(scope, brain.id, UREA).1);
     let mut cards = Vec::new();
-    let mut add =
-        |node, headline: String, note: String| cards.push(Card::new(node).headline(headline).note(note, Hue::Plain));
     for heart in scope.all::<Heart>() {
-        add(heart.id, tr!("{level} mg/l"), tr!("urea in blood"));
+        cards.push(heart_card(scope, heart.id).headline(tr!("{level} mg/l")).note(tr!("urea in blood"), Hue::Plain));
     }
     for organ in scope.all::<Organ>() {
-        let (rate, note) = match organ.config.part {
-            OrganKind::Liver => (organ.config.urea.into(), tr!("urea made")),
-            OrganKind::Kidney => (urea_removal(scope, organ.id), tr!("urea removed")),
+        let note = match organ.config.part {
+            OrganKind::Liver => tr!("+{} mg/min", organ.config.urea),
+            OrganKind::Kidney => tr!("−{} mg/min", fixed(urea_removal(scope, organ.id), 0)),
             _ => continue,
         };
-        add(organ.id, tr!("{} mg/min", fixed(rate, 0)), note);
+        cards.push(organ_card(organ.id, icons::of_organ(organ.config.part)).note(note, Hue::Plain));
     }
     cards
 }
