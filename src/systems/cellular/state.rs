@@ -1,15 +1,15 @@
 //! The state view of a cellular network: phones on the ring road, and the cells that they move through.
 
+use crate::model::Node;
 use crate::model::state::{
     Badge, Chip, Diagram, Fill, Hue, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget, owner_hue,
     point_on_circle,
 };
-use crate::model::{Event, Node};
-use crate::sim::{Micros, NodeId, Time};
+use crate::sim::Time;
 
 use super::phone::{CallState, Phone};
-use super::protocol::{CellularEvent, TOWER_SPACING};
-use super::subject::{SUBJECTS, is_ping_pong};
+use super::protocol::TOWER_SPACING;
+use super::subject::{SUBJECTS, mishap};
 use super::tower::Tower;
 
 pub(super) const VIEW: StateView = StateView {
@@ -23,8 +23,6 @@ pub(super) const VIEW: StateView = StateView {
 
 const CENTER: (f32, f32) = (0.5, 0.5);
 const ROAD_RADIUS: f32 = 0.31;
-/// How long a dropped call or a ping-pong handover stays marked.
-const MARK_DURATION: Micros = Micros::secs(3);
 
 fn polar(turn: f32, radius: f32) -> (f32, f32) {
     // The first tower is at the top left.
@@ -61,22 +59,13 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         width: 1.5,
         dashed: true,
     });
-    let mishap = |(at, phone, event): (Time, NodeId, &Event)| match event {
-        _ if at < scope.ago(MARK_DURATION) => None,
-        Event::Cellular(CellularEvent::Dropped { .. }) => Some((phone, "call dropped")),
-        Event::Cellular(CellularEvent::HandedOver { to, .. }) if is_ping_pong(scope, phone, *to, at) => {
-            Some((phone, "ping-pong"))
-        }
-        _ => None,
-    };
-    let mishaps: Vec<(NodeId, &str)> = scope.events().rev().filter_map(mishap).collect();
     for phone in scope.all::<Phone>() {
         let Some(state) = phone.state else { continue };
         let position = polar(state.position as f32 / (TOWER_SPACING * count as i64) as f32, ROAD_RADIUS - 0.02);
         let serving = towers.iter().position(|tower| Some(tower.id) == state.serving_tower);
         let in_call = state.call_state == CallState::Connected;
         shapes.extend(serving.filter(|_| in_call).map(|index| Shape::line(position, site(index), hue_of(index), 2.0)));
-        let caption = mishaps.iter().find(|(id, _)| *id == phone.id).map_or("", |(_, caption)| caption);
+        let caption = mishap(scope, phone.id).unwrap_or_default();
         let hue = serving.map_or(Hue::Bad, hue_of).bad_if(!caption.is_empty());
         let chip = Chip::new(scope.name_suffix(phone.id), hue, if in_call { Fill::Solid } else { Fill::Light });
         markers.push(Marker::new(position, chip).for_node(phone.id, caption));

@@ -1,22 +1,30 @@
 //! The subjects of the cellular lesson: the calls on each tower's channels, and the search for an idle phone.
 
-use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Scope, Subject, owner_hue};
-use crate::model::{Event, Message};
-use crate::sim::{NodeId, Time};
+use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Picture, Scope, Subject, owner_hue};
+use crate::model::{Event, Icon, Message};
+use crate::sim::{Micros, NodeId, Time};
 
 use super::mobile_core::MobileCore;
-use super::phone::PING_PONG_WINDOW;
-use super::protocol::{CellularEvent, Message as Cellular};
+use super::phone::{CallState, PING_PONG_WINDOW, Phone};
+use super::protocol::{CellularEvent, Message as Cellular, TOWER_SPACING, distance};
 use super::tower::Tower;
 
 pub(super) const SUBJECTS: &[Subject] = &[
-    Subject { id: "handovers", message, event, ..Subject::NONE },
+    Subject { id: "signal", cards: signal_cards, message, event },
+    Subject { id: "handovers", cards: handover_cards, message, event },
     Subject { id: "channels", cards: |scope| scope.all().iter().map(channels_card).collect(), message, event },
     Subject { id: "paging", cards: paging_cards, message, event: paging_event },
 ];
 
+/// How long a dropped call or a ping-pong handover stays marked.
+const MARK_DURATION: Micros = Micros::secs(3);
+const CALLS_PER_LINE: usize = 4;
+/// The size of a tower's picture while it is far from the phone, or does not page.
+const FAINT_SIZE: f32 = 0.4;
+const QUIET_SIZE: f32 = 0.65;
+
 /// Returns whether a phone's handover at this time takes it back to the tower that it has just left.
-pub(super) fn is_ping_pong(scope: &Scope, phone: NodeId, to: NodeId, at: Time) -> bool {
+fn is_ping_pong(scope: &Scope, phone: NodeId, to: NodeId, at: Time) -> bool {
     let previous = scope.events().rev().find_map(|(then, node, event)| match event {
         Event::Cellular(CellularEvent::HandedOver { from, .. }) if node == phone && then < at => Some((then, *from)),
         _ => None,
@@ -24,42 +32,116 @@ pub(super) fn is_ping_pong(scope: &Scope, phone: NodeId, to: NodeId, at: Time) -
     previous.is_some_and(|(then, from)| from == to && at.since(then) <= PING_PONG_WINDOW)
 }
 
+/// Returns a phone's latest drop or ping-pong handover, if that was only just now.
+pub(super) fn mishap(scope: &Scope, phone: NodeId) -> Option<&'static str> {
+    for (at, node, event) in scope.events().rev() {
+        if at < scope.ago(MARK_DURATION) {
+            break;
+        }
+        if node != phone {
+            continue;
+        }
+        match event {
+            Event::Cellular(CellularEvent::Dropped { .. }) => return Some("call dropped"),
+            Event::Cellular(CellularEvent::HandedOver { to, .. }) if is_ping_pong(scope, phone, *to, at) => {
+                return Some("ping-pong");
+            }
+            _ => {}
+        }
+    }
+    None
+}
+
+fn tower_card(tower: NodeId, size: f32) -> Card {
+    Card { hides_timer: true, ..Card::new(tower) }.picture(Picture { icon: Icon::RadioTower, size, turn: 0.0 })
+}
+
+/// Returns the tower that carries a phone's call.
+fn carrier(phone: &Instance<Phone>) -> Option<NodeId> {
+    let state = phone.state?;
+    if state.call_state == CallState::Connected { state.serving_tower } else { None }
+}
+
+/// Shows the first phone, and each tower the larger the nearer it is.
+fn signal_cards(scope: &Scope) -> Vec<Card> {
+    let phones = scope.all::<Phone>();
+    let Some(phone) = phones.first() else { return Vec::new() };
+    let card = Card { hides_timer: true, ..Card::new(phone.id) }.picture(Icon::Smartphone);
+    let mut cards = vec![match (mishap(scope, phone.id), carrier(phone)) {
+        (Some(mishap), _) => card.note(tr!("{}", mishap), Hue::Bad),
+        (None, Some(_)) => card.note(tr!("in a call"), Hue::Good),
+        (None, None) => card.note(tr!("idle"), Hue::Plain),
+    }];
+    let towers = scope.all::<Tower>();
+    let position = phone.state.map_or(0, |state| state.position);
+    for (index, tower) in (0..).zip(&towers) {
+        let millimeters = distance(position, TOWER_SPACING * index, towers.len());
+        let nearness = 1.0 - (millimeters as f32 / TOWER_SPACING as f32).min(1.0);
+        let card = tower_card(tower.id, FAINT_SIZE + (1.0 - FAINT_SIZE) * nearness);
+        let card = card.headline(tr!("{} m", (millimeters + 5_000) / 10_000 * 10));
+        cards.push(match carrier(phone) == Some(tower.id) {
+            true => card.note(tr!("has the call"), Hue::Good),
+            false => card,
+        });
+    }
+    cards
+}
+
+/// Shows the phones whose calls each tower carries.
+fn handover_cards(scope: &Scope) -> Vec<Card> {
+    let phones = scope.all::<Phone>();
+    let mut cards = Vec::new();
+    for tower in scope.all::<Tower>() {
+        let mut card = Card { has_moving_chips: true, ..tower_card(tower.id, 1.0) };
+        let mut chips = Vec::new();
+        for phone in phones.iter().filter(|phone| carrier(phone) == Some(tower.id)) {
+            let chip = match mishap(scope, phone.id) {
+                Some(_) => Chip::solid(scope.name(phone.id), Hue::Bad),
+                None => Chip::light(scope.name(phone.id), Hue::Plain),
+            };
+            chips.push(chip.with_short_text(scope.name_suffix(phone.id)));
+        }
+        // Both lines are always there, so that the picture keeps its size.
+        let rest = chips.split_off(chips.len().min(CALLS_PER_LINE));
+        card.lines = vec![CardLine::Chips(String::new(), chips), CardLine::Chips(String::new(), rest)];
+        cards.push(card);
+    }
+    cards
+}
+
 fn channels_card(tower: &Instance<Tower>) -> Card {
-    let Some(state) = tower.state else { return Card::new(tower.id) };
+    let Some(state) = tower.state else { return tower_card(tower.id, 1.0) };
     let (used, total) = (state.channels.len() as u32, tower.config.channels);
     let channel = |index: u32| match index {
         _ if index < used => Chip::solid(tr!("call"), owner_hue(tower.node)),
         _ if index + tower.config.guard >= total => Chip::dashed(tr!("guard"), Hue::Caution),
         _ => Chip::dashed(tr!("free"), Hue::Plain),
     };
-    let card = Card::new(tower.id).line(CardLine::Chips(String::new(), (0..total.min(8)).map(channel).collect()));
+    let channels = (0..total.min(8)).map(channel).collect();
+    let card = tower_card(tower.id, 1.0).line(CardLine::Chips(String::new(), channels));
     match total.saturating_sub(used) {
-        0 => card.note(tr!("full: refuses all"), Hue::Bad),
-        free if free <= tower.config.guard => card.note(tr!("refuses new calls"), Hue::Caution),
+        0 => card.note(tr!("full"), Hue::Bad),
+        free if free <= tower.config.guard => card.note(tr!("no new calls"), Hue::Caution),
         _ => card.note(tr!("accepts calls"), Hue::Good),
     }
 }
 
-/// Shows what the core knows: the area of each tower, and the phones that have reported from each area.
+/// Shows the area of each tower, and the towers through which the core is paging a phone.
 fn paging_cards(scope: &Scope) -> Vec<Card> {
     let Some(core) = scope.authority::<MobileCore>() else { return Vec::new() };
-    let (mut card, mut cards, mut last_area) = (Card::new(core.id), Vec::new(), 0);
+    let mut cards = vec![Card { hides_timer: true, ..Card::new(core.id) }.picture(Icon::Server)];
+    let Some(state) = core.state else { return cards };
     for tower in scope.all::<Tower>() {
-        let Some((state, area)) = core.state.and_then(|state| Some((state, *state.tower_areas.get(&tower.id)?))) else {
-            cards.push(Card::new(tower.id));
+        let Some(area) = state.tower_areas.get(&tower.id) else {
+            cards.push(tower_card(tower.id, QUIET_SIZE));
             continue;
         };
-        let is_paged = |phone: &NodeId| state.paging_attempts.contains_key(phone);
-        let phones = state.phone_areas.iter().filter(|(_, other)| **other == area).map(|(phone, _)| phone);
-        let note =
-            phones.clone().find(|phone| is_paged(phone)).map(|phone| tr!("paging {phone}", phone = scope.name(*phone)));
-        cards.push(Card::new(tower.id).headline(tr!("area {area}")).note(note.unwrap_or_default(), Hue::Caution));
-        if std::mem::replace(&mut last_area, area) != area {
-            let phones = Chip::light(tr_count!(phones.count(), "{} phone", "{} phones"), Hue::Plain);
-            card = card.line(CardLine::Chips(tr!("area {area}"), vec![phones]));
-        }
+        let is_paging = state.paging_attempts.keys().any(|phone| state.phone_areas.get(phone) == Some(area));
+        cards.push(match is_paging {
+            true => tower_card(tower.id, 1.0).note(tr!("paging"), Hue::Caution),
+            false => tower_card(tower.id, QUIET_SIZE).note(tr!("area {area}"), Hue::Plain),
+        });
     }
-    cards.push(card);
     cards
 }
 
@@ -70,7 +152,9 @@ fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
         Cellular::ConnectionRequest { paged: true } => tr!("here I am"),
         Cellular::ConnectionRequest { paged: false } => tr!("new call"),
         Cellular::ConnectionReconfiguration { target } => tr!("switch to {}", scope.name(target)),
+        Cellular::ConnectionReject => tr!("refused"),
         Cellular::HandoverRequest { phone } => tr!("take over {player}", player = scope.name(phone)),
+        Cellular::HandoverRequestAcknowledge { .. } => tr!("agreed"),
         Cellular::InitialUeMessage { phone, paged: true } => tr!("{} is here", scope.name(phone)),
         _ => return None,
     })
