@@ -3,18 +3,20 @@
 use crate::model::state::{
     Bar, Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Label, Scope, Subject, ratio,
 };
-use crate::model::{Event, Message, Record, RecordKind};
+use crate::model::{Event, Icon, Message, Record, RecordKind};
 use crate::sim::{Micros, NodeId};
 
 use super::callers::Callers;
 use super::exchange::Exchange;
 use super::protocol::{CallEvent, Cause, IsupMessage, Q931Message};
 
-pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "circuits", cards, message, event }];
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "circuits", cards, message, event },
+    Subject { id: "circuit-use", cards: use_cards, message, event },
+];
 
 /// A larger trunk is drawn as a gauge.
 const MAX_DRAWN_CIRCUITS: u32 = 5;
-const CIRCUITS_PER_LINE: usize = 3;
 
 /// Returns the last two digits of a call's serial number.
 fn number(call: u64) -> u64 {
@@ -25,24 +27,81 @@ fn number(call: u64) -> u64 {
 fn cards(scope: &Scope) -> Vec<Card> {
     let exchanges = scope.all::<Exchange>();
     let [a, b] = &exchanges[..] else { return Vec::new() };
-    let mut cards = vec![exchange_card(a, b.id), exchange_card(b, a.id)];
+    let mut cards = vec![exchange_card(a, b), exchange_card(b, a)];
     let outcome = scope.records(LOG_WINDOW_DURATION).rev().find_map(|record| match record.what {
         RecordKind::Measure { name: "connected", .. } => Some((tr!("connected"), Hue::Good)),
         RecordKind::Measure { name: "blocked", .. } => Some((tr!("refused"), Hue::Bad)),
         _ => None,
     });
     let (outcome, hue) = outcome.unwrap_or(("–".to_owned(), Hue::Plain));
-    let card = |callers: &Instance<Callers>| Card::new(callers.id).headline(&outcome).note(tr!("latest call"), hue);
-    cards.extend(scope.all().iter().map(card));
+    for callers in scope.all::<Callers>() {
+        let card = Card { hides_timer: true, ..Card::new(callers.id) }.picture(Icon::Phone);
+        cards.push(card.headline(&outcome).note(tr!("latest call"), hue));
+    }
     cards
 }
 
-fn exchange_card(exchange: &Instance<Exchange>, peer: NodeId) -> Card {
+/// Shows how many of each exchange's circuits carry direct calls, and how many carry detours or contest calls.
+fn use_cards(scope: &Scope) -> Vec<Card> {
+    let exchanges = scope.all::<Exchange>();
+    let mut uses = Vec::new();
+    for exchange in &exchanges {
+        uses.push(circuit_uses(exchange, &exchanges));
+    }
+    let has_contest = uses.iter().any(|counts| counts.contest > 0);
+    let mut cards = Vec::new();
+    for (exchange, counts) in exchanges.iter().zip(uses) {
+        let total = u64::from(exchange.config.circuits) * (exchanges.len() as u64 - 1);
+        let gauge = |count, hue, text| CardLine::Gauge(Bar::new(Label::default(), ratio(count, total), hue, text));
+        let card = Card { hides_timer: true, ..Card::new(exchange.id) }.picture(Icon::Cable);
+        let card = card.line(gauge(counts.direct, Hue::Series(0), tr!("direct: {}", counts.direct)));
+        cards.push(card.line(match has_contest {
+            true => gauge(counts.contest, Hue::Series(3), tr!("contest: {}", counts.contest)),
+            false => gauge(counts.detours, Hue::Caution, tr!("detours: {}", counts.detours)),
+        }));
+    }
+    cards
+}
+
+/// The numbers of an exchange's busy circuits, by the kind of call.
+#[derive(Default)]
+struct CircuitUses {
+    direct: u64,
+    detours: u64,
+    contest: u64,
+}
+
+fn circuit_uses(exchange: &Instance<Exchange>, exchanges: &[Instance<Exchange>]) -> CircuitUses {
+    let mut counts = CircuitUses::default();
+    let Some(Exchange { switch }) = exchange.state else { return counts };
+    for (_, call) in switch.neighbours().flat_map(|peer| switch.circuits(peer)) {
+        // Only the exchange where a call began knows that it took a detour.
+        let kinds = || exchanges.iter().filter_map(|other| other.state).map(|other| other.switch.classify(call));
+        if kinds().any(|(is_contest, _)| is_contest) {
+            counts.contest += 1;
+        } else if kinds().any(|(_, is_detour)| is_detour) {
+            counts.detours += 1;
+        } else {
+            counts.direct += 1;
+        }
+    }
+    counts
+}
+
+fn exchange_card(exchange: &Instance<Exchange>, other_end: &Instance<Exchange>) -> Card {
     let Some(Exchange { switch }) = exchange.state else { return Card::new(exchange.id) };
-    let (busy, circuits) = (switch.busy(peer) as u32, exchange.config.circuits);
-    let note = if busy >= circuits { tr!("no free circuit") } else { tr!("circuits busy") };
-    let card =
-        Card::new(exchange.id).headline(tr!("{busy} of {circuits}")).note(note, Hue::Plain.bad_if(busy >= circuits));
+    let peer = other_end.id;
+    let circuits = exchange.config.circuits;
+    let mut busy = switch.busy(peer) as u32;
+    if circuits > MAX_DRAWN_CIRCUITS
+        && let Some(other) = other_end.state
+    {
+        // The two ends of a busy trunk never quite agree, and one trunk should show one number.
+        busy = busy.max(other.switch.busy(exchange.id) as u32);
+    }
+    let note = if busy >= circuits { tr!("all busy") } else { tr!("circuits") };
+    let card = Card { hides_timer: true, ..Card::new(exchange.id) }.picture(Icon::Cable);
+    let card = card.headline(tr!("{busy} of {circuits}")).note(note, Hue::Plain.bad_if(busy >= circuits));
     if circuits > MAX_DRAWN_CIRCUITS {
         return card.line(CardLine::Gauge(Bar::new(
             Label::default(),
@@ -52,14 +111,11 @@ fn exchange_card(exchange: &Instance<Exchange>, peer: NodeId) -> Card {
         )));
     }
     let chip = |cic: u32| match switch.circuits(peer).find(|(other, _)| *other == cic) {
-        Some((_, call)) => Chip::solid(number(call), Hue::Series(0)),
-        None => Chip::dashed("–", Hue::Plain),
+        Some((_, call)) => Chip::solid(tr!("call {}", number(call)), Hue::Series(0)).with_short_text(number(call)),
+        None => Chip::dashed(tr!("free"), Hue::Plain).with_short_text("–"),
     };
-    let chips: Vec<Chip> = (1..=circuits).map(chip).collect();
-    Card {
-        lines: chips.chunks(CIRCUITS_PER_LINE).map(|line| CardLine::Chips(String::new(), line.to_vec())).collect(),
-        ..card
-    }
+    // The circuits themselves show how many are busy.
+    card.headline("").line(CardLine::Chips(String::new(), (1..=circuits).map(chip).collect()))
 }
 
 fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
