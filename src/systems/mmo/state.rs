@@ -24,6 +24,8 @@ pub(super) const VIEW: StateView = StateView {
 
 /// The share of the height above the world, where the zone servers are.
 const HEADER_HEIGHT: f32 = 0.26;
+/// The most players on the map.
+const MAX_PLAYERS: usize = 64;
 
 fn to_panel((x, y): (i32, i32)) -> (f32, f32) {
     (x as f32 / WIDTH as f32, HEADER_HEIGHT + (1.0 - HEADER_HEIGHT) * y as f32 / HEIGHT as f32)
@@ -63,7 +65,8 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     ticks.extend(zones[active.len()..].iter().map(|spare| Bar::new(scope.label(spare.id), 0.0, Hue::Plain, "spare")));
     let characters = characters(scope);
     let mut note = "Dots are players · hollow: on no zone server";
-    for player in scope.all::<Player>() {
+    // A step may leave the players off the canvas, because the map shows them.
+    for player in scope.world.nodes().filter_map(|(id, _)| scope.get::<Player>(id)).take(MAX_PLAYERS) {
         let Some(state) = player.state else { continue };
         let mut position = state.position;
         let copies: Vec<_> = characters.iter().filter(|character| character.player == player.id).collect();
@@ -90,7 +93,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             );
         }
     }
-    let map = Widget::Diagram(Diagram { aspect: (1.6, 3.0), shapes, markers });
+    let map = Widget::Diagram(Diagram { aspect: (1.0, 3.0), shapes, markers });
     vec![
         Panel::new("game-world", PanelPriority::Main, "Game world, split into zones", note, map),
         Panel::new(

@@ -3,7 +3,7 @@
 use crate::model::state::{
     Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, Subject, format_duration, owner_hue, ratio,
 };
-use crate::model::{Event, Message};
+use crate::model::{Event, Icon, Message};
 use crate::sim::{ItemId, NodeId};
 
 use super::game::Message as Game;
@@ -15,9 +15,8 @@ pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "characters", cards: character_cards, message, event },
 ];
 
-/// The number of characters on one line of a card, and on the whole card.
-const CHARACTERS_PER_LINE: usize = 3;
-const MAX_LISTED: usize = 5;
+/// The most duplicates that a card lists.
+const MAX_LISTED: usize = 3;
 
 /// A copy of a player's character on a running server.
 pub(super) struct Character<'a> {
@@ -45,33 +44,42 @@ pub(super) fn characters<'a>(scope: &Scope<'a>) -> Vec<Character<'a>> {
     characters
 }
 
+fn server_card(zone: NodeId) -> Card {
+    Card { hides_timer: true, ..Card::new(zone) }.picture(Icon::Server)
+}
+
 fn tick_card(zone: &Instance<ZoneServer>) -> Card {
-    let Some(state) = zone.state else { return Card::new(zone.id) };
+    let Some(state) = zone.state else { return server_card(zone.id) };
     let (duration, budget) = (state.tick_duration, zone.config.tick);
     let hue = owner_hue(zone.node).bad_if(duration > budget);
     let bar = Bar::new(Label::default(), ratio(duration.0, 2 * budget.0), hue, tr!("{} positions", state.states_sent));
-    let card = Card::new(zone.id).headline(format_duration(duration));
-    let card = card.note(tr_count!(state.handover.players().len(), "{} player", "{} players"), hue);
+    let card = server_card(zone.id).headline(tr!("tick {}", format_duration(duration)));
     card.line(CardLine::Gauge(Bar { threshold: Some(0.5), ..bar }))
 }
 
+/// Shows how many characters each server holds, and those among them that have a duplicate item.
 fn character_cards(scope: &Scope) -> Vec<Card> {
     let characters = characters(scope);
-    let chip = |character: &Character| match characters.iter().any(|other| character.shared_item(other).is_some()) {
-        true => Chip::solid(scope.name_suffix(character.player), Hue::Bad),
-        false => Chip::light(scope.name_suffix(character.player), character.hue),
-    };
-    let card = |zone: &Instance<ZoneServer>| {
-        let mut others: Vec<Chip> = characters.iter().filter(|character| character.zone == zone.id).map(chip).collect();
-        let mut chips: Vec<Chip> = others.extract_if(.., |chip| chip.hue == Hue::Bad).collect();
-        chips.append(&mut others);
-        let omitted = chips.len().saturating_sub(MAX_LISTED);
-        chips.truncate(MAX_LISTED);
-        chips.extend((omitted > 0).then(|| Chip::light(format!("+{omitted}"), Hue::Plain)));
-        let lines = chips.chunks(CHARACTERS_PER_LINE).map(|line| CardLine::Chips(String::new(), line.to_vec()));
-        Card { lines: lines.collect(), ..Card::new(zone.id) }
-    };
-    scope.all().iter().map(card).collect()
+    let mut cards = Vec::new();
+    for zone in scope.all::<ZoneServer>() {
+        let mut card = server_card(zone.id);
+        let own: Vec<&Character> = characters.iter().filter(|character| character.zone == zone.id).collect();
+        if zone.state.is_some() {
+            card = card.headline(tr_count!(own.len(), "{} player", "{} players"));
+        }
+        let mut duplicates = Vec::new();
+        for character in own {
+            if duplicates.len() < MAX_LISTED && characters.iter().any(|other| character.shared_item(other).is_some()) {
+                let chip = Chip::solid(scope.name(character.player), Hue::Bad);
+                duplicates.push(chip.with_short_text(scope.name_suffix(character.player)));
+            }
+        }
+        if !duplicates.is_empty() {
+            card = card.line(CardLine::Chips(String::new(), duplicates));
+        }
+        cards.push(card);
+    }
+    cards
 }
 
 fn message(scope: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
