@@ -2,9 +2,9 @@
 
 use crate::common::request::Message as Request;
 use crate::model::state::{
-    Bar, Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Label, Scope, Subject, ratio,
+    Bar, Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Label, Picture, Scope, Subject, ratio,
 };
-use crate::model::{Event, Message, RecordKind};
+use crate::model::{Event, Icon, Message, RecordKind};
 use crate::sim::{ItemId, NodeId, fixed};
 
 use super::broker::Queue;
@@ -13,10 +13,16 @@ use super::ledger::Ledger;
 use super::protocol::{Message as QueueMessage, number};
 use super::state::unfinished;
 
-pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "queued-messages", cards, message, event }];
+pub(super) const SUBJECTS: &[Subject] = &[
+    Subject { id: "queued-messages", cards: listed_messages, message, event },
+    Subject { id: "message-totals", cards: totals, message, event },
+];
 
 /// The number of messages that a card lists.
 const MAX_CHIPS: usize = 9;
+/// With more consumers than this, the cards are too low for pictures.
+const MAX_PICTURED_CONSUMERS: usize = 2;
+const CONSUMER_PICTURE: Picture = Picture { icon: Icon::Cog, size: 0.7, turn: 0.0 };
 
 fn name(item: ItemId) -> String {
     format!("#{}", number(item))
@@ -26,19 +32,45 @@ fn lines(chips: &[Chip]) -> impl Iterator<Item = CardLine> {
     chips.chunks(3).map(|chips| CardLine::Chips(String::new(), chips.to_vec()))
 }
 
+fn listed_messages(scope: &Scope) -> Vec<Card> {
+    let mut cards = cards(scope);
+    if scope.all::<Consumer>().len() > MAX_PICTURED_CONSUMERS {
+        for card in &mut cards {
+            card.picture = None;
+        }
+    }
+    cards
+}
+
+/// Leaves out the lists of messages, so that many cards fit on a phone.
+fn totals(scope: &Scope) -> Vec<Card> {
+    let mut cards = cards(scope);
+    for card in &mut cards {
+        card.lines.clear();
+        if let Some(queue) = scope.get::<Queue>(card.node)
+            && !queue.disk.dead_letters.is_empty()
+        {
+            card.note = tr!("{} set aside", queue.disk.dead_letters.len());
+            card.hue = Hue::Caution;
+        }
+    }
+    cards
+}
+
 fn cards(scope: &Scope) -> Vec<Card> {
     let queues = scope.all::<Queue>();
     let mut cards: Vec<Card> = queues.iter().map(|queue| queue_card(scope, queue)).collect();
     for consumer in scope.all::<Consumer>() {
-        let card = Card::new(consumer.id);
+        let card = Card::new(consumer.id).picture(CONSUMER_PICTURE);
         let mut card = match queues.iter().flat_map(|queue| unfinished(&consumer, queue.id)).next() {
             Some(item) => card.headline(name(item)).note(tr!("in progress"), Hue::Plain),
             None if consumer.state.is_some() => card.note(tr!("idle"), Hue::Plain),
             None => card,
         };
         let failed = consumer.state.map_or(0, |state| state.failed);
-        let line = || CardLine::Item(Chip::light(tr!("failed"), Hue::Bad), failed.to_string());
-        card.lines.extend((failed > 0).then(line));
+        if failed > 0 {
+            card.lines.push(CardLine::Item(Chip::light(tr!("failed"), Hue::Bad), format!("×{failed}")));
+        }
         cards.push(card);
     }
     for ledger in scope.all::<Ledger>() {
@@ -48,7 +80,8 @@ fn cards(scope: &Scope) -> Vec<Card> {
             _ => Chip::solid(format!("{} ×{count}", name(*item)), Hue::Bad),
         };
         let chips: Vec<Chip> = counts.iter().skip(counts.len().saturating_sub(MAX_CHIPS)).map(chip).collect();
-        let mut card = Card::new(ledger.id).headline(tr_count!(ledger.disk.total.0, "{} entry", "{} entries"));
+        let headline = tr_count!(ledger.disk.total.0, "{} entry", "{} entries");
+        let mut card = Card::new(ledger.id).picture(Icon::Landmark).headline(headline);
         if let Some(item) = ledger.disk.repeated.0.keys().next() {
             card = card.note(tr!("{} repeated", name(*item)), Hue::Bad);
         } else if let Some(ignored @ 1..) = ledger.state.map(|state| state.duplicates) {
@@ -61,9 +94,10 @@ fn cards(scope: &Scope) -> Vec<Card> {
 }
 
 fn queue_card(scope: &Scope, queue: &Instance<Queue>) -> Card {
-    let Some(broker) = queue.state.map(|state| &state.broker) else { return Card::new(queue.id) };
+    let card = Card::new(queue.id).picture(Icon::Inbox);
+    let Some(broker) = queue.state.map(|state| &state.broker) else { return card };
     let deliveries = |item: &ItemId| queue.disk.messages.get(item).copied().unwrap_or(0);
-    let mut card = Card::new(queue.id).headline(match (broker.visible.len(), broker.in_flight.len()) {
+    let mut card = card.headline(match (broker.visible.len(), broker.in_flight.len()) {
         (0, 0) => tr!("empty"),
         (0, hidden) => tr!("{hidden} hidden"),
         (waiting, _) => tr!("{waiting} waiting"),
@@ -74,18 +108,22 @@ fn queue_card(scope: &Scope, queue: &Instance<Queue>) -> Card {
     let waiting: Vec<Chip> = broker.visible.iter().take(MAX_CHIPS).map(chip).collect();
     card.lines.extend(lines(&waiting));
     let dead: Vec<Chip> = queue.disk.dead_letters.keys().map(|item| Chip::solid(name(*item), Hue::Bad)).collect();
-    card.lines.extend((!dead.is_empty()).then(|| CardLine::Chips(tr!("set aside"), dead)));
+    match &dead[..] {
+        [] => {}
+        [only] => card.lines.push(CardLine::Item(only.clone(), tr!("set aside"))),
+        _ => card.lines.push(CardLine::Chips(tr!("set aside"), dead)),
+    }
     for item in broker.in_flight.keys() {
         let delivered = scope.records(LOG_WINDOW_DURATION).rev().find(|record| match &record.what {
             RecordKind::Sent { message: Message::Queue(QueueMessage::Deliver { item: sent, .. }), .. } => sent == item,
             _ => false,
         });
-        let label = tr!("{} hidden", name(*item));
+        let label = name(*item);
         let timeout = queue.config.visibility.0;
         card.lines.push(match delivered.map(|record| timeout.saturating_sub(scope.now().since(record.at).0)) {
             Some(left) => {
                 let hue = if deliveries(item) > 1 { Hue::Caution } else { Hue::Series(0) };
-                let text = format!("{} s", fixed(left as f64 / 1e6, 1));
+                let text = tr!("{} s left", fixed(left as f64 / 1e6, 0));
                 CardLine::Gauge(Bar::new(Label::new(label), ratio(left, timeout), hue, text))
             }
             None => CardLine::Item(Chip::dashed(label, Hue::Series(0)), String::new()),
