@@ -31,6 +31,8 @@ pub(super) const VIEW: StateView = StateView {
 
 /// The number of records shown before and after a committed offset.
 const OFFSET_WINDOW: (u64, u64) = (3, 6);
+/// The number of records on a line of a card.
+const CARD_RECORDS: u64 = 3;
 /// A longer lag is drawn as a problem.
 const HIGH_LAG: u64 = 8;
 
@@ -38,8 +40,10 @@ pub(super) struct PartitionView {
     pub(super) row: Row,
     pub(super) lag: u64,
     pub(super) committed: u64,
-    /// The few records around the committed offset that fit on a card.
-    pub(super) near_position: Vec<Chip>,
+    /// The last records before the committed offset, as many as fit on a line of a card.
+    pub(super) before_position: Vec<Chip>,
+    /// As many records from the committed offset on.
+    pub(super) from_position: Vec<Chip>,
     /// The color of its owner.
     hue: Hue,
     /// A consumer that believes that it owns the partition, although the coordinator has assigned it to another.
@@ -121,12 +125,14 @@ pub(super) fn view(
     };
     let first = committed.saturating_sub(OFFSET_WINDOW.0).max(start);
     chips.extend((first..end.min(committed + OFFSET_WINDOW.1)).map(record));
-    let near_position = (committed.saturating_sub(2).max(start)..end.min(committed + 2)).map(record).collect();
+    let before_position = (committed.saturating_sub(CARD_RECORDS).max(start)..committed).map(record).collect();
+    let from_position = (committed..end.min(committed + CARD_RECORDS)).map(record).collect();
     Some(PartitionView {
         row: Row::new(label, chips),
         lag,
         committed,
-        near_position,
+        before_position,
+        from_position,
         hue,
         zombie: zombie.map(|zombie| zombie.id),
     })

@@ -1,7 +1,7 @@
 //! The subject of the partitioned log lesson: the records and saved positions, their owners, and the ledger's entries.
 
-use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Scope, Subject, owner_hue};
-use crate::model::{Event, Message};
+use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Picture, Scope, Subject, owner_hue};
+use crate::model::{Event, Icon, Message};
 use crate::sim::{ItemId, NodeId};
 use crate::systems::queue::Ledger;
 use crate::systems::queue::protocol::Message as QueueMessage;
@@ -13,10 +13,12 @@ use super::state::{partition_name, view};
 
 pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "log-records", cards, message, event }];
 
-/// With more partitions than this, a broker's card shows their owners instead of their records.
+/// With more partitions than this, a broker's card shows them in their owners' colors, without records.
 const MAX_LISTED_PARTITIONS: u32 = 2;
 /// The number of a partition's latest entries that a ledger's card shows, besides the skipped and repeated ones.
 const RECENT_ENTRIES: u64 = 2;
+const CHIPS_PER_LINE: usize = 3;
+const CONSUMER_PICTURE: Picture = Picture { icon: Icon::Cog, size: 0.7, turn: 0.0 };
 
 fn is_partitioned(scope: &Scope) -> bool {
     scope.authority::<LogBroker>().is_some_and(|broker| broker.config.partitions > 1)
@@ -41,7 +43,7 @@ fn cards(scope: &Scope) -> Vec<Card> {
     let (brokers, consumers) = (scope.all::<LogBroker>(), scope.all::<LogConsumer>());
     let mut cards: Vec<Card> = brokers.iter().map(|broker| broker_card(scope, broker, &brokers, &consumers)).collect();
     for consumer in &consumers {
-        let card = Card::new(consumer.id);
+        let card = Card::new(consumer.id).picture(CONSUMER_PICTURE);
         cards.push(match consumer.state.map(|state| &state.protocol) {
             None => card,
             Some(state) if state.generation.is_none() => card.note(tr!("joining"), Hue::Caution),
@@ -72,35 +74,37 @@ fn broker_card(
     brokers: &[Instance<LogBroker>],
     consumers: &[Instance<LogConsumer>],
 ) -> Card {
-    let (mut card, mut lag) = (Card::new(broker.id), 0);
+    let mut card = Card { hides_star: brokers.len() == 1, ..Card::new(broker.id).picture(Icon::Rows3) };
+    let mut waiting = 0;
     let count = broker.config.partitions;
-    let mut owners: Vec<(String, Vec<Chip>)> = Vec::new();
+    let mut partitions: Vec<Chip> = Vec::new();
     for partition in (0..count).filter(|partition| broker.disk.partitions.contains_key(partition)) {
         let Some(view) = view(scope, brokers, consumers, partition) else { continue };
-        lag += view.lag;
+        waiting += view.lag;
         let label = view.row.label;
         if count == 1 {
             card = card.headline(tr!("position {}", view.committed));
-        }
-        if count <= MAX_LISTED_PARTITIONS {
-            card.lines.push(CardLine::Chips(label.text, view.near_position));
-            continue;
-        }
-        let chip = Chip::solid(label.text, label.hue);
-        match owners.iter_mut().find(|(owner, _)| *owner == label.note) {
-            Some((_, chips)) => chips.push(chip),
-            None => owners.push((label.note, vec![chip])),
+            card.lines.push(CardLine::Chips(String::new(), view.before_position));
+            card.lines.push(CardLine::Chips(String::new(), view.from_position));
+        } else if count <= MAX_LISTED_PARTITIONS {
+            let mut records = view.before_position;
+            records.extend(view.from_position.into_iter().take(1));
+            card.lines.push(CardLine::Chips(label.text, records));
+        } else {
+            partitions.push(Chip::solid(label.text, label.hue));
         }
     }
-    card.lines.extend(owners.into_iter().map(|(owner, chips)| CardLine::Chips(owner, chips)));
-    match broker.state.is_some_and(|state| state.coordinator.is_rebalancing()) {
-        true => card.note(tr!("rebalancing"), Hue::Caution),
-        false => card.note(tr!("lag {lag}"), Hue::Plain),
+    for chips in partitions.chunks(CHIPS_PER_LINE) {
+        card.lines.push(CardLine::Chips(String::new(), chips.to_vec()));
     }
+    if broker.state.is_some_and(|state| state.coordinator.is_rebalancing()) {
+        return card.note(tr!("rebalancing"), Hue::Caution);
+    }
+    card.note(tr!("{waiting} waiting"), Hue::Plain)
 }
 
 fn ledger_card(scope: &Scope, ledger: &Instance<Ledger>, brokers: &[Instance<LogBroker>]) -> Card {
-    let (mut card, mut skipped, mut repeated) = (Card::new(ledger.id), 0, 0);
+    let (mut card, mut skipped, mut repeated) = (Card::new(ledger.id).picture(Icon::Landmark), 0, 0);
     for (partition, log) in brokers.iter().flat_map(|broker| broker.disk.partitions.iter()) {
         let counts: Vec<(u64, u32)> = log.items().map(|(offset, item)| (offset, ledger.disk.count(item))).collect();
         let end = counts.iter().rfind(|(_, count)| *count > 0).map_or(0, |(offset, _)| offset + 1);
@@ -109,7 +113,7 @@ fn ledger_card(scope: &Scope, ledger: &Instance<Ledger>, brokers: &[Instance<Log
             skipped += u32::from(count == 0);
             repeated += u32::from(count > 1);
             match count {
-                0 => chips.push(Chip::solid(format!("×{offset}"), Hue::Bad)),
+                0 => chips.push(Chip::dashed(offset, Hue::Bad)),
                 1 => chips.extend((offset + RECENT_ENTRIES >= end).then(|| Chip::solid(offset, Hue::Good))),
                 _ => chips.push(Chip::solid(format!("{offset} ×{count}"), Hue::Bad)),
             }
@@ -117,14 +121,13 @@ fn ledger_card(scope: &Scope, ledger: &Instance<Ledger>, brokers: &[Instance<Log
         if is_partitioned(scope) {
             card.lines.push(CardLine::Chips(partition_name(*partition), chips));
         } else {
-            card.lines.extend(chips.chunks(3).map(|chips| CardLine::Chips(String::new(), chips.to_vec())));
+            card.lines.extend(chips.chunks(CHIPS_PER_LINE).map(|chips| CardLine::Chips(String::new(), chips.to_vec())));
         }
     }
     match (skipped, repeated) {
-        (0, 0) => card.note(tr!("each entered once"), Hue::Good),
-        (_, 0) => card.note(tr!("{skipped} skipped"), Hue::Bad),
+        (0, 0) => card.note(tr!("each once"), Hue::Good),
         (0, _) => card.note(tr!("{} repeated", repeated), Hue::Bad),
-        _ => card.note(tr!("{skipped} skipped, {repeated} repeated"), Hue::Bad),
+        _ => card.note(tr!("{skipped} skipped"), Hue::Bad),
     }
 }
 
