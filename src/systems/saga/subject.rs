@@ -1,7 +1,7 @@
 //! The subject of sagas: a trip's room, payment and ticket, and the orchestrator's log of it.
 
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, Scope, Subject};
-use crate::model::{Event, Message};
+use crate::model::{Event, Icon, Message};
 use crate::sim::NodeId;
 
 use super::coordinator::{SAGAS_PER_INCARNATION, SagaCoordinator};
@@ -10,10 +10,12 @@ use super::service::SagaService;
 
 pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "trip", cards, message, event }];
 
-const MAX_LINES: usize = 4;
+/// The number of trips that a card lists.
+const MAX_TRIPS: usize = 5;
 
-/// The words for one service's step.
+/// The picture and the words for one service's step.
 struct Words {
+    icon: Icon,
     item: &'static str,
     request: &'static str,
     done: &'static str,
@@ -23,6 +25,7 @@ struct Words {
 }
 
 const HOTEL: Words = Words {
+    icon: Icon::Landmark,
     item: "room",
     request: "book a room",
     done: "room booked",
@@ -31,6 +34,7 @@ const HOTEL: Words = Words {
     undone: "room refunded",
 };
 const CARD: Words = Words {
+    icon: Icon::User,
     item: "payment",
     request: "charge card",
     done: "card charged",
@@ -39,6 +43,7 @@ const CARD: Words = Words {
     undone: "card refunded",
 };
 const AIRLINE: Words = Words {
+    icon: Icon::Plane,
     item: "ticket",
     request: "buy a ticket",
     done: "ticket issued",
@@ -48,7 +53,7 @@ const AIRLINE: Words = Words {
 };
 
 fn words(scope: &Scope, service: NodeId) -> &'static Words {
-    match scope.name(service) {
+    match scope.world.released_name(service) {
         name if name.starts_with("hotel") => &HOTEL,
         name if name.starts_with("card") => &CARD,
         _ => &AIRLINE,
@@ -63,32 +68,41 @@ fn dollars(amount: i64) -> String {
     format!("{}${}", ["−", "", "+"][(amount.signum() + 1) as usize], amount.unsigned_abs())
 }
 
-/// Shows a service's balance above its transactions, newest first.
+/// Shows the statement of a single trip, or else a service's balance above the numbers of the latest trips.
 fn service_card(scope: &Scope, service: &Instance<SagaService>) -> Card {
-    let (words, mut card) = (words(scope, service.id), Card::new(service.id).headline(dollars(service.disk.balance)));
-    let mut expected = 0;
-    for (saga, outcome) in service.disk.came.iter() {
-        let detail = if service.disk.came.len() > 1 { trip(saga.number) } else { String::new() };
-        let mut add =
-            |text: &str, hue| card.lines.push(CardLine::Item(Chip::light(tr!("{text}"), hue), detail.clone()));
-        match outcome {
-            StepOutcome::Declined => add(words.declined, Hue::Bad),
-            StepOutcome::Done => {
-                add(words.done, Hue::Good);
-                expected += i64::from(service.config.gains) - i64::from(service.config.pays);
-            }
-            StepOutcome::Undone => {
-                add(words.done, Hue::Good);
-                add(words.undone, Hue::Caution);
-            }
+    let words = words(scope, service.id);
+    let mut card = Card::new(service.id).picture(words.icon);
+    let outcomes = &service.disk.came;
+    let price = i64::from(service.config.gains) - i64::from(service.config.pays);
+    let in_effect = outcomes.values().filter(|outcome| **outcome == StepOutcome::Done).count();
+    let has_extra_refund = service.disk.balance != price * in_effect as i64;
+    if outcomes.len() > 1 {
+        let mut chips = Vec::new();
+        for (saga, outcome) in outcomes.iter().skip(outcomes.len().saturating_sub(MAX_TRIPS)) {
+            let hue = match outcome {
+                StepOutcome::Done => Hue::Good,
+                StepOutcome::Undone => Hue::Caution,
+                StepOutcome::Declined => Hue::Bad,
+            };
+            chips.push(Chip::light(saga.number % SAGAS_PER_INCARNATION, hue));
+        }
+        card = card.headline(dollars(service.disk.balance)).line(CardLine::Chips(tr!("trips"), chips));
+        return if has_extra_refund { card.note(tr!("refunded twice"), Hue::Bad) } else { card };
+    }
+    let entry = |text: &str, hue, amount: i64| CardLine::Item(Chip::light(tr!("{text}"), hue), dollars(amount));
+    match outcomes.values().next() {
+        None => card,
+        Some(StepOutcome::Declined) => card.note(tr!("{}", words.declined), Hue::Bad),
+        Some(StepOutcome::Done) => card.line(entry(words.done, Hue::Good, price)),
+        Some(StepOutcome::Undone) => {
+            let (text, hue) =
+                if has_extra_refund { ("refunded twice", Hue::Bad) } else { (words.undone, Hue::Caution) };
+            card.line(entry(words.done, Hue::Good, price)).line(entry(text, hue, service.disk.balance - price))
         }
     }
-    card.lines.reverse();
-    card.lines.truncate(MAX_LINES);
-    if service.disk.balance == expected { card } else { card.note(tr!("refunded twice"), Hue::Bad) }
 }
 
-/// Shows the saga log: the steps of a single open trip, or else the step that each open trip waits for.
+/// Shows the saga log: the steps of a single open trip, or else the oldest open trips.
 fn orchestrator_card(scope: &Scope, orchestrator: &Instance<SagaCoordinator>, services: &[NodeId]) -> Card {
     let item = |progress: &Progress, step: u32| {
         let index = if progress.reversed { progress.steps.saturating_sub(step + 1) } else { step };
@@ -96,7 +110,7 @@ fn orchestrator_card(scope: &Scope, orchestrator: &Instance<SagaCoordinator>, se
     };
     let current = |progress: &Progress| progress.done.saturating_sub(u32::from(progress.undoing));
     let open = orchestrator.state.map_or(&orchestrator.disk.open, |state| state.coordinator.open());
-    let mut card = Card::new(orchestrator.id);
+    let mut card = Card::new(orchestrator.id).picture(Icon::Workflow);
     if let Some((number, progress)) = open.iter().next().filter(|_| open.len() == 1) {
         let chip = |step: u32| match step < current(progress) {
             true => Chip::solid(item(progress, step), Hue::Good),
@@ -115,9 +129,10 @@ fn orchestrator_card(scope: &Scope, orchestrator: &Instance<SagaCoordinator>, se
         let (note, hue) = if completed { (tr!("completed"), Hue::Good) } else { (tr!("canceled"), Hue::Caution) };
         return card.headline(trip(number)).note(note, hue);
     }
-    for (number, progress) in open.iter().take(MAX_LINES) {
-        let waiting = tr!("awaits {}", item(progress, current(progress)));
-        card = card.line(CardLine::Item(Chip::dashed(trip(*number), Hue::Caution), waiting));
+    if let Some(oldest) = open.values().next() {
+        let chip = |number: &u64| Chip::dashed(number % SAGAS_PER_INCARNATION, Hue::Caution);
+        card = card.line(CardLine::Chips(tr!("trips"), open.keys().take(MAX_TRIPS).map(chip).collect()));
+        card = card.note(tr!("awaits {}", item(oldest, current(oldest))), Hue::Caution);
     }
     card.headline(tr!("{} trips open", open.len()))
 }
@@ -146,12 +161,12 @@ fn message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<
 fn event(scope: &Scope, id: NodeId, event: &Event) -> Option<String> {
     let Event::Saga(event) = event else { return None };
     let (node, words) = (scope.name(id), words(scope, id));
-    let transaction = |text: &str, change: i64| tr!("{node}: {text}, {}", dollars(change));
+    let record = |text: &str| tr!("{node} records “{text}”");
     Some(match *event {
         SagaEvent::Began { .. } => return None,
-        SagaEvent::Did { change, .. } => transaction(words.done, change),
-        SagaEvent::Undid { change, .. } => transaction(words.undone, change),
-        SagaEvent::Declined { .. } => tr!("{node}: {}", words.declined),
+        SagaEvent::Did { .. } => record(words.done),
+        SagaEvent::Undid { .. } => record(words.undone),
+        SagaEvent::Declined { .. } => record(words.declined),
         SagaEvent::Ended { saga, whole: true } => tr!("{node} completes {}", trip(saga.number)),
         SagaEvent::Ended { saga, whole: false } => tr!("{node} gives up {}", trip(saga.number)),
     })
