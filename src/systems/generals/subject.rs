@@ -1,7 +1,7 @@
 //! The subject of the generals' lesson: the orders that each general holds in the latest battle, and its decision.
 
 use crate::model::state::{Card, CardLine, Chip, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
-use crate::model::{Event, Message, RecordKind};
+use crate::model::{Event, Icon, Message, RecordKind};
 use crate::sim::{NodeId, Time};
 
 use super::general::General;
@@ -47,35 +47,56 @@ fn word(order: Order) -> String {
 }
 
 fn cards(scope: &Scope) -> Vec<Card> {
-    let (generals, command) = (scope.all::<General>(), latest_command(scope));
-    let card = |general: &Instance<General>| {
-        let (Some(state), Some(command)) = (general.state, &command) else { return Card::new(general.id) };
-        let (is_traitor, is_commander) = (state.is_traitor(general.config), general.id == command.commander);
-        let decision = state.decisions.last().filter(|(battle, _)| *battle == command.battle).map(|(_, order)| *order);
-        let headline = match decision {
-            _ if is_commander && !command.loyal => tr!("commander"),
-            _ if is_commander => tr!("orders: {}", order_name(command.order)),
-            Some(RETREAT) => tr!("retreats"),
-            Some(_) => tr!("attacks"),
-            None => tr!("undecided"),
-        };
-        let (note, color) = if is_traitor { (tr!("traitor"), Hue::Bad) } else { (tr!("loyal"), Hue::Plain) };
-        let item = |sender: &Instance<General>| {
-            let chip = match received(scope, command, general.id, sender.id) {
-                Some(order) => Chip::light(word(order), hue(order)),
-                None if decision.is_some() => Chip::dashed(tr!("none: retreat"), Hue::Bad),
-                None => Chip::dashed("…", Hue::Plain),
-            };
-            CardLine::Item(chip, tr!("from {}", scope.name_suffix(sender.id)))
-        };
-        let has_relays = general.config.m > 0 && generals.len() <= MAX_LISTED_GENERALS;
-        let is_listed = |sender: &&Instance<General>| {
-            !is_commander && sender.id != general.id && (has_relays || sender.id == command.commander)
-        };
-        let lines = generals.iter().filter(is_listed).map(item).collect();
-        Card { lines, ..Card::new(general.id).headline(headline).note(note, color) }
+    let generals = scope.all::<General>();
+    let command = latest_command(scope);
+    let mut cards = Vec::new();
+    for general in &generals {
+        cards.push(match &command {
+            Some(command) => general_card(scope, general, &generals, command),
+            None => Card::new(general.id).picture(Icon::User),
+        });
+    }
+    cards
+}
+
+fn general_card(scope: &Scope, general: &Instance<General>, generals: &[Instance<General>], command: &Command) -> Card {
+    let card = Card::new(general.id).picture(Icon::User);
+    let Some(state) = general.state else { return card };
+    let is_traitor = state.is_traitor(general.config);
+    if general.id == command.commander {
+        if is_traitor {
+            return card.picture(Icon::Skull).headline(tr!("traitor")).note(tr!("commander"), Hue::Bad);
+        }
+        return card.headline(format!("“{}”", word(command.order))).note(tr!("commander"), Hue::Plain);
+    }
+    let decision = state.decisions.last().filter(|(battle, _)| *battle == command.battle).map(|(_, order)| *order);
+    let mut card = match decision {
+        _ if is_traitor => card.picture(Icon::Skull).headline(tr!("traitor")),
+        Some(RETREAT) => card.picture(Icon::RotateCcw).headline(tr!("retreats")),
+        Some(_) => card.picture(Icon::Swords).headline(tr!("attacks")),
+        None => card.headline(tr!("undecided")),
     };
-    generals.iter().map(card).collect()
+    if generals.len() > MAX_LISTED_GENERALS {
+        return card;
+    }
+    // Each line is a tally: an order, and the generals from whom it came.
+    for order in [!RETREAT, RETREAT] {
+        let mut senders = Vec::new();
+        for sender in generals {
+            if sender.id == general.id || general.config.m == 0 && sender.id != command.commander {
+                continue;
+            }
+            let name = scope.name_suffix(sender.id);
+            let chip = match received(scope, command, general.id, sender.id) {
+                Some(heard) if heard == order => Chip::light(name, hue(order)),
+                None if decision.is_some() && order == RETREAT => Chip::dashed(name, Hue::Bad),
+                _ => continue,
+            };
+            senders.push(chip.with_short_text(name.chars().next().unwrap_or_default()));
+        }
+        card.lines.push(CardLine::Chips(word(order), senders));
+    }
+    card
 }
 
 fn message(scope: &Scope, [from, _]: [NodeId; 2], message: &Message) -> Option<String> {
