@@ -1,7 +1,7 @@
 //! The subject of the voting lesson: each sensor's reading, and each voter's inputs and output.
 
-use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Scope, Subject};
-use crate::model::{Event, Message, RecordKind};
+use crate::model::state::{Card, CardLine, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Picture, Scope, Subject};
+use crate::model::{Event, Icon, Message, RecordKind};
 use crate::sim::NodeId;
 
 use super::outputs::Outputs;
@@ -10,6 +10,10 @@ use super::sensor::Sensor;
 use super::voter::Voter;
 
 pub(super) const SUBJECTS: &[Subject] = &[Subject { id: "votes", cards, message, event }];
+
+/// The rotation at which the icon of an aircraft is level, and its tilt after a wrong output, in turns.
+const LEVEL: f32 = 0.125;
+const TILT: f32 = 0.1;
 
 /// Returns the round, the measured value and the reported value of each recent sample, with its sensor.
 fn samples<'a>(scope: &Scope<'a>) -> impl DoubleEndedIterator<Item = (NodeId, u64, i64, i64)> + use<'a> {
@@ -28,20 +32,29 @@ fn is_correct(scope: &Scope, round: u64, value: i64) -> bool {
 fn cards(scope: &Scope) -> Vec<Card> {
     let mut cards = Vec::new();
     for sensor in scope.all::<Sensor>() {
-        let card = Card::new(sensor.id);
+        let card = Card::new(sensor.id).picture(Icon::Gauge);
         cards.push(match samples(scope).rfind(|(node, ..)| *node == sensor.id && sensor.state.is_some()) {
             Some((.., reading, said)) if reading == said => card.headline(said.to_string()),
             Some((.., said)) => card.headline(said.to_string()).note(tr!("broken"), Hue::Bad),
             None => card,
         });
     }
-    cards.extend(scope.all::<Voter>().iter().map(|voter| voter_card(scope, voter)));
+    let voters = scope.all::<Voter>();
+    let last_stage = voters.iter().filter_map(|voter| scope.world.group_index(voter.id)).max();
+    for voter in &voters {
+        let mut card = voter_card(scope, voter);
+        if scope.world.group_index(voter.id) == last_stage {
+            let turn = if card.hue == Hue::Bad { LEVEL + TILT } else { LEVEL };
+            card = card.picture(Picture { turn, ..Icon::Plane.into() });
+        }
+        cards.push(card);
+    }
     cards
 }
 
-/// Shows the latest round for which the voter has an input. The senders are sorted by value, and a chosen one is solid.
+/// Shows the latest round for which the voter has an input. The inputs are sorted, and a chosen one is solid.
 fn voter_card(scope: &Scope, voter: &Instance<Voter>) -> Card {
-    let card = Card::new(voter.id);
+    let card = Card::new(voter.id).picture(Icon::Cpu);
     if voter.state.is_none() {
         return card;
     }
@@ -65,15 +78,18 @@ fn voter_card(scope: &Scope, voter: &Instance<Voter>) -> Card {
         Some(Some(value)) => {
             let is_correct = is_correct(scope, round, value);
             let verdict = if is_correct { tr!("correct") } else { tr!("wrong") };
-            let note = if inputs.len() > 1 { tr!("{}: {verdict}", rule_name(voter.config.rule)) } else { verdict };
-            card.headline(value.to_string()).note(note, Hue::Good.bad_if(!is_correct))
+            card.headline(value.to_string()).note(verdict, Hue::Good.bad_if(!is_correct))
         }
     };
     let chip = |(value, from): &(i64, NodeId)| {
         let fill = if output == Some(Some(*value)) { Fill::Solid } else { Fill::Light };
-        Chip::new(scope.name_suffix(*from), Hue::Good.bad_if(!is_correct(scope, round, *value)), fill)
+        let hue = Hue::Good.bad_if(!is_correct(scope, round, *value));
+        Chip::new(value, hue, fill).with_short_text(scope.name_suffix(*from))
     };
-    card.lines.push(CardLine::Chips(tr!("inputs"), inputs.iter().map(chip).collect()));
+    // A single input that is passed on would only repeat the headline.
+    if inputs.len() != 1 || output != Some(Some(inputs[0].0)) {
+        card.lines.push(CardLine::Chips(String::new(), inputs.iter().map(chip).collect()));
+    }
     card
 }
 
