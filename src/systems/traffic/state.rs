@@ -4,6 +4,7 @@ mod caches;
 mod databases;
 mod load;
 mod overview;
+mod progress;
 mod requests;
 mod shards;
 mod subjects;
@@ -31,7 +32,13 @@ pub(super) const VIEW: StateView = StateView {
     panels,
     badge,
     subjects: subjects::SUBJECTS,
-    observers: || vec![Box::new(Sampler(count_requests)), Box::new(tail::RecentCalls::default())],
+    observers: || {
+        vec![
+            Box::new(Sampler(count_requests)),
+            Box::new(tail::RecentCalls::default()),
+            Box::new(progress::Searches::default()),
+        ]
+    },
     default_subject: Some("overview"),
     health: &super::health::HEALTH,
     ..StateView::NONE

@@ -1,7 +1,7 @@
 //! Clients and servers as cards: how the latest requests ended, and where the requests go and wait.
 
 use crate::common::request::Message as Request;
-use crate::model::state::{Bar, Card, CardLine, Chip, Hue, Instance, Label, Scope, ratio};
+use crate::model::state::{Bar, Bubble, Card, CardLine, Chip, Hue, Instance, Label, Scope, ratio};
 use crate::model::{Message, Record, RecordKind};
 use crate::sim::{Micros, NodeId};
 
@@ -13,6 +13,10 @@ use super::load::LONG_QUEUE;
 const WINDOW: Micros = Micros::secs(5);
 /// The number of finished requests that a client's card shows.
 const MAX_OUTCOMES: usize = 6;
+/// The same for a phone.
+const MAX_BUBBLES: usize = 8;
+/// A response that takes this many times as long as the fastest recent one is slow.
+const SLOW_FACTOR: f64 = 2.5;
 
 /// Returns the number of samples of a metric that a node has recently reported.
 pub fn count_samples(scope: &Scope, id: NodeId, metric: &str, duration: Micros) -> usize {
@@ -64,7 +68,60 @@ fn client_card(scope: &Scope, id: NodeId) -> Card {
     let own = scope.records(WINDOW).rev().filter(|record| record.node == id);
     let mut outcomes: Vec<Chip> = own.filter_map(outcome).take(MAX_OUTCOMES).collect();
     outcomes.reverse();
-    Card::new(id).note(tr!("latest requests"), Hue::Plain).line(CardLine::Chips(String::new(), outcomes))
+    Card::new(id).note(tr!("last replies"), Hue::Plain).line(CardLine::Chips(String::new(), outcomes))
+}
+
+/// Formats a duration in tenths of a second, which can be read while they change and compared at a glance.
+pub(super) fn format_tenths(duration: Micros) -> String {
+    let tenths = (duration.0 + 50_000) / 100_000;
+    format!("{}.{} s", tenths / 10, tenths % 10)
+}
+
+/// Shows each client as a phone that lists how its latest requests ended, and how long they took.
+pub(super) fn phones(scope: &Scope) -> Vec<Card> {
+    scope.all::<LoadGenerator>().iter().map(|client| phone_card(scope, client.id)).collect()
+}
+
+/// Shows each server that calls no other as a box, which holds its own name and state inside a rack.
+pub(super) fn replicas(scope: &Scope) -> Vec<Card> {
+    let mut cards = Vec::new();
+    for server in scope.all::<Server>().iter().filter(|server| server.config.fanout == 0) {
+        let note = if server.state.is_some() { tr!("up") } else { String::new() };
+        cards.push(Card::new(server.id).note(note, Hue::Good));
+    }
+    cards
+}
+
+fn phone_card(scope: &Scope, id: NodeId) -> Card {
+    let mut fastest = u64::MAX;
+    let mut lines = Vec::new();
+    for record in scope.records(WINDOW).filter(|record| record.node == id) {
+        let RecordKind::Measure { name, value } = record.what else { continue };
+        let chip = match name {
+            "sojourn" => {
+                fastest = fastest.min(value);
+                let is_slow = value as f64 > SLOW_FACTOR * fastest as f64;
+                let hue = if is_slow { Hue::Caution } else { Hue::Good };
+                Chip::light(tr!("ok in {}", format_tenths(Micros(value))), hue)
+            }
+            "refused" => Chip::solid(tr!("error"), Hue::Bad),
+            "abandoned" => Chip::solid(tr!("no answer"), Hue::Bad),
+            _ => continue,
+        };
+        lines.push(CardLine::Bubble(Bubble { chip, own: false, status: String::new() }));
+    }
+    lines.drain(..lines.len().saturating_sub(MAX_BUBBLES));
+    Card { lines, is_phone: true, hides_timer: true, ..Card::new(id) }
+}
+
+/// Words a request and its two possible replies.
+pub(super) fn plain_message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
+    match message {
+        Message::Request(Request::Request { .. }) => Some(tr!("request")),
+        Message::Request(Request::Response { .. }) => Some(tr!("answer")),
+        Message::Request(Request::Refused { .. } | Request::Failed { .. }) => Some(tr!("error")),
+        _ => None,
+    }
 }
 
 /// Names a request that repeats an earlier one.

@@ -8,7 +8,7 @@ use crate::sim::{Micros, NodeId};
 use super::super::cache::Cache;
 use super::super::server::Server;
 use super::load::LONG_QUEUE;
-use super::{overview, requests, shards};
+use super::{overview, progress, requests, shards};
 
 pub const SUBJECTS: &[Subject] = &[
     Subject { id: "overview", cards: overview::cards, message: requests::message, ..Subject::NONE },
@@ -21,6 +21,13 @@ pub const SUBJECTS: &[Subject] = &[
     Subject { id: "outcomes", cards: requests::outcomes, message: requests::message, ..Subject::NONE },
     Subject { id: "request-shares", cards: requests::shares, ..Subject::NONE },
     Subject { id: "attempts", message: requests::message, ..Subject::NONE },
+    Subject { id: "replies", cards: requests::phones, message: requests::plain_message, ..Subject::NONE },
+    Subject { id: "running", cards: progress::core_cards, ..Subject::NONE },
+    Subject { id: "searches", cards: progress::search_cards, ..Subject::NONE },
+    Subject { id: "jobs", cards: progress::job_cards, message: progress::task_message, ..Subject::NONE },
+    Subject { id: "hedged-searches", cards: progress::search_cards, message: progress::hedge_message, ..Subject::NONE },
+    Subject { id: "backup-tasks", cards: progress::job_cards, message: progress::backup_message, ..Subject::NONE },
+    Subject { id: "racks", cards: requests::replicas, message: requests::plain_message, ..Subject::NONE },
     Subject { id: "held-keys", cards: shards::held_keys, message: cache_message, ..Subject::NONE },
     Subject { id: "owned-keys", cards: shards::owned_keys, message: cache_message, ..Subject::NONE },
     Subject { id: "hot-keys", cards: shards::hot_keys, message: cache_message, ..Subject::NONE },
@@ -69,7 +76,7 @@ fn cache_card(scope: &Scope, cache: &Instance<Cache>) -> Card {
 pub fn busy_card(node: &Node) -> Card {
     let (waiting, cores) = (node.queue_len(), node.machine.cores);
     let busy = node.occupancy().busy() + node.blocked;
-    let hue = if busy >= cores { Hue::Caution.bad_if(waiting > 0) } else { Hue::Good };
+    let hue = if busy >= cores { Hue::Caution.bad_if(waiting >= LONG_QUEUE) } else { Hue::Good };
     let gauge = Bar::new(Label::new(tr!("busy")), ratio(busy.into(), cores.into()), hue, tr!("{busy} of {cores}"));
     let note = if waiting == 0 { String::new() } else { tr!("queue {waiting}") };
     Card::new(node.id).line(CardLine::Gauge(gauge)).note(note, Hue::Caution.bad_if(waiting >= LONG_QUEUE))

@@ -1,12 +1,14 @@
 //! The tasks that a server fans out to others, over time.
 
-use crate::model::state::{Chip, Hue, Instance, Panel, PanelPriority, Scope, Span, Widget};
+use crate::model::state::{Chip, Hue, Instance, Label, Panel, PanelPriority, Scope, Span, Widget};
 use crate::model::{Record, RecordKind};
 use crate::sim::{CompactSort, DropReason, Micros, NodeId, SortedMap, Time};
 
 use super::super::server::Server;
 
 const WINDOW: Micros = Micros::secs(3);
+/// A job takes longer than a request, and should fit with its planning.
+const JOB_WINDOW: Micros = Micros::secs(5);
 /// A task that takes this many times the median is a straggler.
 const STRAGGLER_FACTOR: u64 = 3;
 
@@ -40,11 +42,13 @@ fn was_running(canceled: &Record, later: &[&Record], tasks: &[Span]) -> bool {
     })
 }
 
-/// Returns a swimlane for each worker.
+/// Returns a swimlane for each worker, below one for the planning of a job.
 pub fn panel(scope: &Scope, &FanOut { root, workers }: &FanOut) -> Panel {
     let mut spans: SortedMap<NodeId, Vec<Span>> = SortedMap::new();
     let mut canceled: SortedMap<NodeId, Vec<&Record>> = SortedMap::new();
-    for record in scope.records(WINDOW) {
+    let is_job = root.config.parts > 0;
+    let window = if is_job { JOB_WINDOW } else { WINDOW };
+    for record in scope.records(window) {
         match record.what {
             RecordKind::Served { took: elapsed, .. } if elapsed > Micros::ZERO => {
                 let from = Time(record.at.0.saturating_sub(elapsed.0));
@@ -59,6 +63,17 @@ pub fn panel(scope: &Scope, &FanOut { root, workers }: &FanOut) -> Panel {
         workers.iter().filter_map(|worker| spans.get(&worker.id)).flatten().map(length).collect();
     lengths.compact_sort();
     let limit = Widget::percentile(&lengths, 50).map_or(u64::MAX, |median| STRAGGLER_FACTOR * median.0);
+    let mut lanes = Vec::new();
+    if is_job {
+        let mut planning = spans.remove(&root.id).unwrap_or_default();
+        for from in root.node.serving().filter_map(|job| job.started) {
+            planning.push(Span::new(from, scope.now(), Chip::light("", Hue::Plain)));
+        }
+        for span in &mut planning {
+            span.chip = Chip::solid("", Hue::Series(2));
+        }
+        lanes.push(scope.lane(Label { node: Some(root.id), ..Label::new(tr!("planning")) }, planning));
+    }
     let lane = |worker: &Instance<Server>| {
         let mut worker_spans = spans.remove(&worker.id).unwrap_or_default();
         let running = worker.node.serving().filter_map(|job| job.started);
@@ -75,7 +90,7 @@ pub fn panel(scope: &Scope, &FanOut { root, workers }: &FanOut) -> Panel {
         worker_spans.extend(marks);
         scope.lane(scope.label(worker.id), worker_spans)
     };
-    let lanes = workers.iter().map(lane).collect();
+    lanes.extend(workers.iter().map(lane));
     let (config, calling) = (root.config, &root.config.calling);
     let title = match () {
         () if config.parts > 0 => tr!("A job split into {} tasks", config.parts),
@@ -91,8 +106,8 @@ pub fn panel(scope: &Scope, &FanOut { root, workers }: &FanOut) -> Panel {
         "tasks",
         PanelPriority::Main,
         title,
-        "Each bar is a task · red: straggler · ×: canceled copy",
-        Widget::Lanes(scope.lanes(WINDOW, lanes)),
+        "Each bar is a task · red: unusually slow",
+        Widget::Lanes(scope.lanes(window, lanes)),
     )
     .with_legend(legend.into_iter().filter(|_| has_cancellations))
 }

@@ -2,13 +2,15 @@
 
 use crate::model::ComponentKind;
 use crate::model::state::{
-    Bar, Chip, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Label, Lanes, Panel, PanelPriority, Row, Scope, Span,
-    Widget, format_percent, ratio,
+    Bar, Chip, Fault, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Label, Lanes, Panel, PanelPriority, Row, Scope,
+    Span, Widget, format_percent, ratio,
 };
-use crate::sim::{NodeId, SortedMap, Time};
+use crate::sim::{CompactSort, Micros, NodeId, SortedMap, Time};
 
 use super::super::generator::LoadGenerator;
 use super::super::server::Server;
+
+const OUTAGE_WINDOW: Micros = Micros::secs(60);
 
 pub fn panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     if servers.iter().all(|server| server.node.zone.is_none()) {
@@ -39,14 +41,14 @@ pub fn panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     let rows = Grid::lists(zones.iter().filter_map(row).collect());
     let domains =
         Panel::new("zones", PanelPriority::Main, "Failure domains", "The nodes of each zone can fail together", rows);
-    [domains].into_iter().chain(availability_panels(scope, servers)).collect()
+    [domains].into_iter().chain(availability_panel(scope, servers)).chain(outages_panel(scope, servers)).collect()
 }
 
 /// Compares the measured availability with the formula, if a server calls all replicas and needs only one.
-fn availability_panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
-    let [front, replicas @ ..] = servers else { return Vec::new() };
+fn availability_panel(scope: &Scope, servers: &[Instance<Server>]) -> Option<Panel> {
+    let (front, replicas) = servers.split_first()?;
     if front.config.quorum != 1 || (front.config.fanout as usize) < replicas.len() {
-        return Vec::new();
+        return None;
     }
     let from = scope.ago(LOG_WINDOW_DURATION);
     let is_down = |id: NodeId, at: Time| {
@@ -68,22 +70,45 @@ fn availability_panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel
         bar("any replica", any, Hue::Good.bad_if(any < formula - 0.05)),
     ];
     let note = tr!("Last 10 s · independent failures give 1 − (1 − a)^{}", replicas.len());
-    let lane = |replica: &Instance<Server>| {
-        scope.lane(scope.label(replica.id), vec![Span::new(from, scope.now(), Chip::light("", Hue::Good))])
-    };
-    vec![
-        Panel::new("availability", PanelPriority::Main, "Availability", note, Widget::Bars(bars)),
-        Panel::new(
-            "outages",
-            PanelPriority::Main,
-            "Outages",
-            "",
-            Widget::Lanes(Lanes {
-                from,
-                to: from + LOG_WINDOW_DURATION,
-                lanes: replicas.iter().map(lane).collect(),
-                arrows: Vec::new(),
-            }),
-        ),
-    ]
+    Some(Panel::new("availability", PanelPriority::Main, "Availability", note, Widget::Bars(bars)))
+}
+
+/// Shows when each replica was down, and when too few were up for the server that calls them all.
+fn outages_panel(scope: &Scope, servers: &[Instance<Server>]) -> Option<Panel> {
+    let (front, replicas) = servers.split_first()?;
+    let quorum = front.config.quorum as usize;
+    if quorum == 0 || (front.config.fanout as usize) < replicas.len() {
+        return None;
+    }
+    let from = scope.ago(OUTAGE_WINDOW);
+    let mut outages: Vec<&Fault> = scope.faults().iter().filter(|fault| fault.is_crash() || fault.is_pause()).collect();
+    outages.retain(|fault| fault.to > from && replicas.iter().any(|replica| replica.id == fault.node));
+    let mut changes = vec![from.0, scope.now().0];
+    for fault in &outages {
+        changes.extend([fault.from.max(from).0, fault.to.0]);
+    }
+    changes.compact_sort();
+    changes.dedup();
+
+    let uptime = Span::new(from, scope.now(), Chip::light("", Hue::Good));
+    let mut service = vec![uptime.clone()];
+    for pair in changes.windows(2) {
+        let (start, end) = (Time(pair[0]), Time(pair[1]));
+        let down = outages.iter().filter(|fault| fault.from <= start && end <= fault.to).count();
+        if replicas.len().saturating_sub(down) >= quorum {
+            continue;
+        }
+        match service[1..].last_mut() {
+            Some(last) if last.to == start => last.to = end,
+            _ => service.push(Span::new(start, end, Chip::solid("", Hue::Bad))),
+        }
+    }
+    let mut lanes = Vec::new();
+    for replica in replicas {
+        let label = Label { node: Some(replica.id), ..Label::new(scope.name(replica.id)) };
+        lanes.push(scope.lane(label, vec![uptime.clone()]));
+    }
+    lanes.push(scope.lane(Label::new(tr!("whole site")), service));
+    let lanes = Lanes { from, to: from + OUTAGE_WINDOW, lanes, arrows: Vec::new() };
+    Some(Panel::new("outages", PanelPriority::Main, "Outages of the last minute", "", Widget::Lanes(lanes)))
 }
