@@ -245,7 +245,14 @@ fn flatten(data: &str) -> Vec<Vec<(u8, u8)>> {
             Segment::Quadratic { x1, y1, x, y } => vec![last, (x1, y1), (x, y)],
             Segment::CurveTo { x1, y1, x2, y2, x, y } => vec![last, (x1, y1), (x2, y2), (x, y)],
         };
-        let steps = if controls.len() == 2 { 1 } else { 3 };
+        // A card draws an icon several times as large as a node does, so a long curve needs more points.
+        let end = controls[controls.len() - 1];
+        let is_long = (end.0 - last.0).abs() + (end.1 - last.1).abs() > 5.3;
+        let steps = match controls.len() {
+            2 => 1,
+            _ if is_long => 6,
+            _ => 3,
+        };
         let points = (1..=steps).map(|step| bezier(&controls, f64::from(step) / f64::from(steps)));
         lines.last_mut().expect("a path starts with a move").extend(points);
     }

@@ -16,6 +16,7 @@ impl Document {
             nodes: self.groups.iter().filter_map(|group| self.display_name_of(group)).collect(),
             characters: Vec::new(),
             settings: settings.collect(),
+            replaced: None,
         }
     }
 
@@ -25,7 +26,7 @@ impl Document {
         if story.names.is_empty() {
             return None;
         }
-        let mut names = self.display_names();
+        let mut names = DisplayNames { replaced: Some(Box::new(self.display_names())), ..self.display_names() };
         for (target, name) in story.names.iter() {
             match self.groups.iter().find(|group| group.name == *target) {
                 Some(group) => {

@@ -201,7 +201,10 @@ impl<'a> Scene<'a> {
         let Some(half) = self.card_at(middle) else { return bend };
         let needed = (nx.abs() * half.x + ny.abs() * half.y) * 1.1 + CARD_CLEARANCE;
         let wide = bend.abs().max(needed).copysign(bend);
-        let has_room = |bend: &f32| self.is_visible(middle.offset(nx, ny, *bend), -4.0);
+        let has_room = |bend: &f32| {
+            let apex = middle.offset(nx, ny, *bend);
+            self.is_visible(apex, -2.0 * CARD_CLEARANCE) && apex.y < self.view.height - self.view.insets.bottom
+        };
         [wide, -wide].into_iter().find(has_room).unwrap_or(bend)
     }
 

@@ -143,7 +143,7 @@ fn draw_pin(scene: &Scene, placer: &TextPlacer, list: &mut DisplayList, pin: &Pi
             let lane = |at: Point| at.offset(-dy, dx, if pin.is_hop { ARROW_OFFSET } else { 0.0 });
             let path = Path { from: lane(path.from), control: lane(path.control), to: lane(path.to), ..path };
             if pin.is_hop {
-                draw_arrow(&mut list.live, &path, pin_color(pin.is_fault), pin.is_fault);
+                draw_arrow(&mut list.live, &path, pin_color(pin.is_fault), pin.is_lost);
             }
             let mut places = Vec::new();
             for aside in [3.0, 2.0 * PIN_RADIUS, -2.0 * PIN_RADIUS] {

@@ -75,6 +75,7 @@ pub(crate) struct Pin<'a> {
     pub to: Option<NodeId>,
     /// Whether it is a message, which gets an arrow.
     pub is_hop: bool,
+    pub is_lost: bool,
     pub is_fault: bool,
     pub label: &'a str,
 }

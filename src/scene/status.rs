@@ -56,6 +56,10 @@ pub(super) fn card_frame(scene: &Scene, id: NodeId, node: &Node, sprite: &Sprite
         {
             (short, color)
         }
+        // A narrow card keeps the first phrase.
+        (long, _, color) if text_width(&long, CARD_STATUS_SIZE) > 2.0 * half_size.x => {
+            (long.split(" · ").next().unwrap_or_default().to_owned(), color)
+        }
         (long, _, color) => (long, color),
     });
     Some(CardFrame {
@@ -96,6 +100,10 @@ fn describe(scene: &Scene, id: NodeId) -> (String, String, ColorRole) {
     let node = scene.world.node(id).filter(is_shown);
     let Some(node) = node else { return (String::new(), String::new(), ColorRole::Muted) };
     match node.status {
+        // A result can be held at the very moment of a crash.
+        Status::Crashed if scene.world.now().since(node.since) < Micros::ms(100) => {
+            ("crashed".to_owned(), String::new(), ColorRole::WarnText)
+        }
         Status::Crashed => {
             let elapsed = format_coarse_duration(scene.world.now().since(node.since));
             (tr!("crashed {} ago", elapsed), "crashed".to_owned(), ColorRole::WarnText)

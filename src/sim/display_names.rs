@@ -26,6 +26,8 @@ pub(crate) struct DisplayNames {
     /// The released names of single nodes that have a name of their own, with that name.
     pub characters: Vec<(String, String)>,
     pub settings: Vec<SettingTitle>,
+    /// The names that these replace for a while. Input still accepts them.
+    pub replaced: Option<Box<DisplayNames>>,
 }
 
 impl DisplayNames {
@@ -81,7 +83,7 @@ mod tests {
         let names = DisplayNames {
             nodes: vec![entry("address", "balancer", true), entry("copy", "replica", false)],
             characters: vec![("copy-2".into(), "Ana".into())],
-            settings: Vec::new(),
+            ..DisplayNames::default()
         };
         for (released, shown) in [
             ("address-1", "balancer"),

@@ -212,8 +212,7 @@ impl<P: Payload> World<P> {
     }
     /// Finds a node by its released name or its display name.
     pub fn find(&self, name: &str) -> Option<NodeId> {
-        let by_display_name = || self.nodes().find(|(id, node)| *node.name == *name && self.belongs(*id, name));
-        self.find_released(name).or_else(|| by_display_name().map(|(id, _)| id))
+        self.find_released(name).or_else(|| self.find_released(self.to_released(name)))
     }
     /// Returns the messages in flight.
     pub fn flights(&self) -> impl Iterator<Item = &InFlightMessage<P>> {

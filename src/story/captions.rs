@@ -49,6 +49,8 @@ pub(crate) struct Caption {
     /// Each with what the message there carries, if it is about one and no earlier place says so.
     pub places: Vec<(Place, String)>,
     pub is_fault: bool,
+    /// Whether it is about a message that never arrives.
+    pub is_lost: bool,
     pub is_action: bool,
     /// Whether the lesson's author wrote the text.
     pub is_authored: bool,
@@ -64,6 +66,7 @@ impl Caption {
             number: None,
             places: vec![(place, String::new())],
             is_fault: false,
+            is_lost: false,
             is_action: false,
             is_authored: false,
         }
@@ -187,9 +190,9 @@ fn changes(story: &Story) -> Vec<(Time, NodeId)> {
 impl Writer<'_> {
     /// Returns the name under which a node is drawn.
     fn name(&self, id: NodeId) -> String {
-        let Some(group) = self.world.group_index(id) else { return self.world.name(id).to_owned() };
+        let Some(group) = self.world.group_index(id) else { return tr!("{}", self.world.name(id)) };
         if !self.brief.stacked.contains(&group) || self.world.members(group as usize).len() <= 1 {
-            return self.world.name(id).to_owned();
+            return tr!("{}", self.world.name(id));
         }
         match self.brief.titles.get(&group) {
             Some(title) => tr!("{}", title),

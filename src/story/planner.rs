@@ -224,7 +224,8 @@ impl Planner {
             let is_scripted = run.experiment().is_some_and(|experiment| experiment.step().script().len() > 1);
             let is_setting = matches!(timed.act, SimAction::Dial { .. } | SimAction::Set { .. });
             let kind = if is_setting && is_later && is_scripted { IncidentKind::Setting } else { IncidentKind::Action };
-            recording.note_action(&self.records, self.timeline.narrate_action(timed), kind);
+            let is_shown = |node: NodeId| self.brief.shows(node, &run.world);
+            recording.note_action(&self.records, self.timeline.narrate_action(timed), kind, &is_shown);
         }
         run.violations()[violations..].iter().for_each(|violation| recording.note_violation(violation, &run.world));
         let now = run.world.now();

@@ -25,6 +25,16 @@ pub const SCREENS: [Screen; 2] = [
     Screen { description: "at 390×844", size: (390.0, 394.0) },
 ];
 
+/// On a phone, a step's parameters take this much from the height of its pictures.
+const CONTROLS_HEIGHT: f32 = 64.0;
+
+impl Screen {
+    pub fn size_for(self, step: &LessonStep) -> (f32, f32) {
+        let (width, height) = self.size;
+        if width < height && !step.parameters().is_empty() { (width, height - CONTROLS_HEIGHT) } else { self.size }
+    }
+}
+
 /// A guess does not change the picture, so a right and a wrong one are the same attempt.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Attempt {

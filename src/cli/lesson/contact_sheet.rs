@@ -26,9 +26,10 @@ pub fn write(document: &Rc<Document>, steps: &[usize], folder: &Path) -> Result<
             }
             let mut row = DisplayList::default();
             for (screen, left) in SCREENS.into_iter().zip([0.0, laptop.0]) {
-                let Some(mut film) = attempt.play(document, index, screen.size) else { continue };
+                let size = screen.size_for(step);
+                let Some(mut film) = attempt.play(document, index, size) else { continue };
                 row.append(&film.picture(), Point::new(left, 0.0), 0);
-                row.over.rect(Point::new(left, 0.0), screen.size, 0.0, None, Some(Pen::new(ColorRole::Line, 1.0)));
+                row.over.rect(Point::new(left, 0.0), size, 0.0, None, Some(Pen::new(ColorRole::Line, 1.0)));
             }
             let title = format!("{}. {}, {}", index + 1, step.title, attempt.description());
             row.over.texts.push(note(Point::new(laptop.0 + 8.0, phone.1 + 24.0), title, Anchor::Start));

@@ -20,10 +20,12 @@ const MIN_CARD_LINES: usize = 2;
 const MAX_HOLD_DELAY: f64 = 1.5;
 
 pub fn check(document: &Rc<Document>, index: usize, findings: &mut Findings) {
-    for attempt in Attempt::of(&document.guided_steps()[index]) {
+    let step = &document.guided_steps()[index];
+    for attempt in Attempt::of(step) {
         for screen in SCREENS {
-            let Some(mut film) = attempt.play(document, index, screen.size) else { continue };
-            let mut problems = check_texts(&film.picture(), screen.size);
+            let size = screen.size_for(step);
+            let Some(mut film) = attempt.play(document, index, size) else { continue };
+            let mut problems = check_texts(&film.picture(), size);
             problems.extend(check_cards(&film));
             if let Some(story) = film.player.result_story() {
                 problems.extend(check_events(&film, story));

@@ -133,6 +133,7 @@ fn add_pins<'a>(event: &'a Caption, has_labels: bool, pins: &mut Vec<Pin<'a>>) {
             from,
             to,
             is_hop: matches!(place, Place::Hop(..)),
+            is_lost: event.is_lost,
             is_fault: event.is_fault,
             // A label that the sentence quotes would only repeat it.
             label: if has_labels && !event.text.contains(label.as_str()) { label } else { "" },

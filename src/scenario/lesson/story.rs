@@ -175,6 +175,8 @@ impl StepStory {
         texts.extend(self.actions.iter().map(String::as_str));
         texts.extend(self.arrows.iter().map(|arrow| &*arrow.text));
         texts.extend(self.captions.iter().map(|caption| &*caption.text));
+        // A name in lowercase is an identifier, like those of all other nodes.
+        texts.extend(self.names.values().map(String::as_str).filter(|name| name.starts_with(char::is_uppercase)));
         texts.retain(|text| !text.is_empty());
         texts
     }

@@ -1,6 +1,6 @@
 //! What a lesson step adds to the ground: outlines around nodes, and links through relays that are not drawn.
 
-use crate::model::Node;
+use crate::model::{Family, Node};
 use crate::scene::context::Scene;
 use crate::scene::geometry::{BoundingBox, Path, Point, bounding_box};
 use crate::scene::labels::Font;
@@ -74,7 +74,7 @@ impl DrawnFrame {
     }
 }
 
-/// Returns the lines between shapes of different groups that a relay connects.
+/// Returns the lines from each client to the nodes that it reaches through a relay.
 pub(super) fn relayed_links(scene: &Scene) -> Vec<Path> {
     let relays = &scene.layout.focus().relays;
     if relays.is_empty() {
@@ -82,12 +82,12 @@ pub(super) fn relayed_links(scene: &Scene) -> Vec<Path> {
     }
     let is_relay = |id: NodeId| scene.world.group_index(id).is_some_and(|group| relays.contains(&group));
     let share_relay = |a: &Node, b: &Node| a.links.iter().any(|link| is_relay(link.to) && b.link(link.to).is_some());
-    let shapes: Vec<_> = scene.shapes().collect();
     let mut paths = Vec::new();
-    for (index, (from, a, _)) in shapes.iter().enumerate() {
-        for (to, b, _) in &shapes[..index] {
-            if a.template != b.template && share_relay(a, b) {
-                paths.extend(scene.path(*from, *to));
+    for (from, client, _) in scene.shapes().filter(|(_, _, sprite)| sprite.family == Family::People) {
+        for (to, node, sprite) in scene.shapes() {
+            // A relay talks to a supervisor about itself, and passes nothing on to it.
+            if !matches!(sprite.family, Family::People | Family::Control) && share_relay(client, node) {
+                paths.extend(scene.path(from, to));
             }
         }
     }

@@ -58,16 +58,28 @@ impl<P: Payload> World<P> {
         if !has_display_names || labels.iter().any(|label| self.covers(target, label)) {
             return target;
         }
-        if let Some(label) = labels.iter().find(|label| *label.name == *target) {
+        if let Some(label) = labels.iter().find(|label| self.is_shown_as(label, target)) {
             return &label.released;
         }
         let mut templates =
-            labels.iter().map(|label| label.template).filter(|template| self.group_name(*template) == target);
+            labels.iter().map(|label| label.template).filter(|template| self.is_group_shown_as(*template, target));
         match templates.next() {
             // Groups with the same prefix have the same display name, which then identifies neither.
             Some(first) if templates.all(|other| other == first) => &self.templates[first as usize].name,
             _ => target,
         }
+    }
+
+    /// Returns whether a name is a node's display name, or the one that it has replaced.
+    fn is_shown_as(&self, label: &NodeLabel, name: &str) -> bool {
+        let replaced = self.display_names.replaced.as_deref();
+        *label.name == *name || replaced.is_some_and(|names| names.of_node(&label.released) == name)
+    }
+
+    fn is_group_shown_as(&self, template: u32, name: &str) -> bool {
+        let prefix = &self.templates[template as usize].prefix;
+        let replaced = self.display_names.replaced.as_deref();
+        self.group_name(template) == name || replaced.is_some_and(|names| names.of_prefix(prefix) == Some(name))
     }
 
     /// Returns whether `target` is the released name of the node, its group, its zone or its region.
@@ -152,7 +164,8 @@ impl<P: Payload> World<P> {
     /// Works for removed nodes.
     pub fn belongs(&self, id: NodeId, target: &str) -> bool {
         self.names.get(id.0 as usize).is_some_and(|label| {
-            let is_shown_as_target = || *label.name == *target || self.group_name(label.template) == target;
+            let is_shown_as_target =
+                || self.is_shown_as(label, target) || self.is_group_shown_as(label.template, target);
             self.covers(target, label) || is_shown_as_target() && self.covers(self.to_released(target), label)
         })
     }

@@ -40,7 +40,7 @@ pub(super) fn choose(mut candidates: Vec<Candidate>, horizon: Time, holds_horizo
 
 /// Orders events by time. Within one microsecond, a cause precedes the message that it sends.
 fn position(caption: &Caption) -> u64 {
-    let is_send = !caption.is_fault && matches!(caption.places[0].0, Place::Hop(..));
+    let is_send = !caption.is_lost && matches!(caption.places[0].0, Place::Hop(..));
     caption.at.0 * 2 + u64::from(is_send)
 }
 

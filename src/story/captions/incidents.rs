@@ -155,7 +155,7 @@ impl<'a> Writer<'a> {
     fn add_authored_action(&mut self, actions: &[&Incident], text: &str) {
         let first = actions[0];
         let mut caption = Caption {
-            text: tr!("{}", text).replace("{node}", self.world.name(first.node)),
+            text: tr!("{}", text).replace("{node}", &tr!("{}", self.world.name(first.node))),
             is_fault: actions.iter().any(|action| action.is_fault),
             is_authored: true,
             ..caption_of(first)

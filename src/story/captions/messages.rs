@@ -1,7 +1,7 @@
 //! The captions of the followed messages, and of the timers that they wait for.
 
 use crate::model::MessageRole;
-use crate::model::state::format_duration;
+use crate::model::state::{Hue, format_duration, message_hue};
 use crate::sim::{DropReason, NodeId, Payload, Time};
 use crate::story::recording::{Hop, Wait};
 use crate::story::selection::MAX_RARE;
@@ -115,7 +115,8 @@ impl Writer<'_> {
         // A node that was already down before the story is no news.
         let has_just_failed = self.recording.incidents.iter().any(|fault| fault.node == hop.to && fault.is_fault);
         let is_routine = is_canceled || reason == DropReason::Down && !has_just_failed;
-        let caption = Caption { at: hop.handled, is_fault: !is_canceled, ..self.caption_of(&[hop], text) };
+        let caption =
+            Caption { at: hop.handled, is_fault: !is_canceled, is_lost: true, ..self.caption_of(&[hop], text) };
         self.push(caption, if is_routine { Rank::Routine } else { Rank::Failure }, "lost");
     }
 
@@ -189,6 +190,7 @@ impl Writer<'_> {
             if hop.lost.is_some() {
                 caption.at = hop.handled;
                 caption.is_fault = true;
+                caption.is_lost = true;
             }
             self.candidates
                 .retain(|other| (other.caption.at, &other.caption.places[0]) != (caption.at, &caption.places[0]));
@@ -202,6 +204,7 @@ impl Writer<'_> {
         let mut caption = Caption::new(first.sent, text, Place::Hop(first.from, first.to));
         caption.places.clear();
         caption.outdated_at = self.replaced_at(first);
+        caption.is_fault = message_hue(self.world, [first.from, first.to], &first.message) == Some(Hue::Bad);
         for hop in hops {
             let is_new = caption.places.iter().all(|(_, label)| *label != hop.label);
             caption.places.push((Place::Hop(hop.from, hop.to), if is_new { hop.label.clone() } else { String::new() }));

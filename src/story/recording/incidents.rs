@@ -96,7 +96,7 @@ impl Recording {
             record: record.id,
             kind: IncidentKind::Declared,
             name: caption.text.as_str().into(),
-            text: tr!("{}", caption.text).replace("{node}", world.name(node)),
+            text: tr!("{}", caption.text).replace("{node}", &tr!("{}", world.name(node))),
             is_fault: caption.fault,
         });
     }
@@ -157,7 +157,13 @@ impl Recording {
     }
 
     /// Makes the first record of an action an incident, in place of the crashes and restarts that the action makes.
-    pub fn note_action(&mut self, records: &[Record], text: String, kind: IncidentKind) {
+    pub fn note_action(
+        &mut self,
+        records: &[Record],
+        text: String,
+        kind: IncidentKind,
+        is_shown: &dyn Fn(NodeId) -> bool,
+    ) {
         let Some(first) = records.first() else { return };
         let is_own = |incident: &Incident| {
             incident.record >= first.id && matches!(incident.kind, IncidentKind::Fault | IncidentKind::Recovery)
@@ -165,11 +171,16 @@ impl Recording {
         self.incidents.retain(|incident| !is_own(incident));
         let position =
             self.incidents.iter().rposition(|incident| incident.record < first.id).map_or(0, |last| last + 1);
+        // An action on a zone or a group is marked at one of its nodes that is drawn.
+        let marked = records
+            .iter()
+            .find(|record| is_shown(record.node) && kind_name(&record.what) == kind_name(&first.what))
+            .unwrap_or(first);
         let is_one_link = records.iter().filter(|record| record.what.link_to().is_some()).count() <= 2;
         let incident = Incident {
             at: first.at,
-            node: first.node,
-            peer: first.what.link_to().filter(|_| is_one_link),
+            node: marked.node,
+            peer: marked.what.link_to().filter(|_| is_one_link),
             record: first.id,
             kind,
             is_fault: is_fault(&first.what),

@@ -100,9 +100,8 @@ fn service_cards(scope: &Scope) -> Vec<Card> {
     let rates = error_rates(scope);
     let mut cards = Vec::new();
     for service in scope.all::<Server>() {
-        let count = |track| {
-            Sample::total(&scope.samples_of(Source::Group(service.node.template), &[track], REPORT_WINDOW))
-        };
+        let count =
+            |track| Sample::total(&scope.samples_of(Source::Group(service.node.template), &[track], REPORT_WINDOW));
         let mut card = Card { hides_timer: true, ..Card::new(service.id) };
         match investigator.config.tools {
             TelemetrySource::Logs => card.lines.push(error_count_line(count(LOG_LINES))),

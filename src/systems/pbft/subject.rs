@@ -30,9 +30,7 @@ fn role_card(replica: &Instance<PbftReplica>) -> Card {
     let is_primary = replica.state.is_some_and(|state| state.replica.is_primary());
     let card = Card::new(replica.id).headline(if is_primary { tr!("primary") } else { tr!("backup") });
     match replica.config.lies {
-        ByzantineBehavior::None if persistent_state(replica).changing => {
-            card.note(tr!("timed out"), Hue::Caution)
-        }
+        ByzantineBehavior::None if persistent_state(replica).changing => card.note(tr!("timed out"), Hue::Caution),
         ByzantineBehavior::None => card.note(tr!("honest"), Hue::Plain),
         ByzantineBehavior::Silent => card.note(tr!("hacked: silent"), Hue::Bad),
         _ => card.note(tr!("hacked: lies"), Hue::Bad),

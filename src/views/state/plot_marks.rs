@@ -8,6 +8,8 @@ use super::temporal::PlotFrame;
 
 const FONT: Font = Font { weight: 600, color: ColorRole::Text, ..Font::CAPTION };
 const NUMBER_RADIUS: f32 = 8.0;
+/// On a lower plot, an event's number would hide the data.
+const MIN_HEIGHT_WITH_NUMBER: f32 = 44.0;
 /// The distance from a label's middle to its line or point, in pixels.
 const GAP: f32 = 10.0;
 
@@ -40,7 +42,9 @@ pub(super) fn draw(painter: &mut PanelPainter, plot: &Plot, marks: &PlotMarks, f
         painter.layer.line(ends[0], ends[1], Pen::new(ColorRole::Focus, 1.25).alpha(150));
         let places = [0.5, 0.2, 0.8]
             .map(|share| Rect::centered_at(ends[0].mix(ends[1], share), 2.0 * NUMBER_RADIUS, 2.0 * NUMBER_RADIUS));
-        if let Some(place) = emptiest(painter, &places, &data) {
+        if frame.area.height >= MIN_HEIGHT_WITH_NUMBER
+            && let Some(place) = emptiest(painter, &places, &data)
+        {
             draw_number(painter.layer, place.center(), NUMBER_RADIUS, marks.events.len(), *is_fault);
         }
     }

@@ -7,7 +7,7 @@ pub(super) const DIALOGUE: &[&str] = &[
     "Lunch at one?",
     "Yes, please",
     "Noodles?",
-    "Always",
+    "Great idea",
     "Meet you there",
     "I'll get a table",
     "On my way",

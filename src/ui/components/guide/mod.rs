@@ -11,8 +11,8 @@ mod summary;
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::player::{Action, GuideAction, GuideModel, ResultModel, StepPhase, StoryAction};
-use crate::player::{guide, guide_parameters, is_button_below, missed_goals, parse_markup};
+use crate::player::{Action, CompareAction, GuideAction, GuideModel, ResultModel, StepPhase, StoryAction};
+use crate::player::{guide, guide_parameters, is_button_below, missed_goals, parse_markup, step_comparison};
 use crate::scenario::LessonStep;
 use crate::ui::browser::dom;
 use crate::ui::hooks::{NARROW, use_language, use_media_query, use_selector, use_session, use_session_handle};
@@ -57,7 +57,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
     };
 
     html! {
-        <div class="step" data-phase={phase_name(model.phase)}>
+        <div class={classes!("step", (!parameters.is_empty()).then_some("with-controls"))} data-phase={phase_name(model.phase)}>
             // The key resets the scroll position and the open details for each step.
             <div key={player.lesson_step()} class="step-body">
                 if !is_alone { <StepPicker /> }
@@ -88,6 +88,14 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                 if is_trying {
                     <ActionCount />
                     <Hints open={model.hint_count} />
+                }
+                if let Some(variant) = step_comparison(&player).filter(|_| (is_solved || step.result.is_none()) && !is_alone) {
+                    <Button
+                        id="compare-step"
+                        class="aside"
+                        text={tr!("Open Tools, and compare runs with and without {variant}")}
+                        onclick={session.callback(Action::Compare(CompareAction::Lesson))}
+                    />
                 }
                 if model.result.is_some() { <Causes /> }
                 if !step.takeaways.is_empty() { <Summary /> }

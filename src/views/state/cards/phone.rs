@@ -47,7 +47,7 @@ pub(super) fn draw(
         let row = take_row(&mut rest, pitch).inset(0.0, pitch * 0.1);
         draw_bubble(painter, bubble, row, font, followed == Some(*index));
         if !bubble.status.is_empty() {
-            let row = take_row(&mut rest, STATUS_HEIGHT).inset(4.0, 0.0);
+            let row = take_row(&mut rest, STATUS_HEIGHT).inset(if is_roomy { 4.0 } else { 0.0 }, 0.0);
             let (at, anchor) = if bubble.own { ((1.0, 0.4), Anchor::End) } else { ((0.0, 0.4), Anchor::Start) };
             let is_notable = followed == Some(*index) || bubble.chip.hue == Hue::Bad;
             let color = if is_notable { ColorRole::WarnText } else { ColorRole::Muted };
