@@ -59,10 +59,13 @@ impl Reference {
         match path::last_two_keys(key_path) {
             _ if key_path.starts_with("code.") => Reference::Unrelated,
             ("groups", "kind") => Reference::Kind,
-            ("links", "between") | (_, "group") | ("screen", "hidden" | "collapsed") => Reference::Group,
+            ("links", "between") | (_, "group") | ("screen", "hidden" | "collapsed") | ("story", "relays") => {
+                Reference::Group
+            }
             (_, "between" | "node" | "targets" | "sides") => Reference::Node,
             ("happened" | "conserved" | "linearizable" | "captions" | ANY_KEY, "at") => Reference::Node,
-            (ANY_KEY, "queue") | ("follow", "from" | "to") | ("hold", "peak") | ("story", "mark") => Reference::Node,
+            (ANY_KEY, "queue") | ("follow" | "arrows", "from" | "to") | ("hold", "peak") => Reference::Node,
+            ("story", "mark" | "columns") | ("frames", "nodes") => Reference::Node,
             ("screen", "charts") | ("story", "center" | "peaks") | ("lines", "on") => Reference::Chart,
             ("add", "what") => Reference::GroupOrKind,
             (_, "zones") => Reference::Zone,

@@ -133,6 +133,7 @@ fn replace(tree: &mut Tree, new_name: NewName) {
     };
     for step in path::list_mut(tree, "lesson.steps").into_iter().flatten() {
         STEP_SETTINGS.iter().for_each(|table| replace_keys(step, table, &setting));
+        replace_keys(step, "story.names", &|key| new_name(Reference::Node, key));
     }
 }
 

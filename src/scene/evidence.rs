@@ -164,7 +164,11 @@ fn draw_pin(scene: &Scene, placer: &TextPlacer, list: &mut DisplayList, pin: &Pi
             let left = (1..8u8).map(|step| above.offset(-2.1, 0.0, PIN_RADIUS * f32::from(step)));
             let others = [(-1.0, -1.0), (1.0, 1.0), (-1.0, 1.0)]
                 .map(|(dx, dy)| sprite.at.offset(dx * scene.half_size(sprite).0, dy * scene.half_size(sprite).1, 1.0));
-            let places: Vec<Point> = down.chain(left.clone().take(2)).chain(others).chain(left).collect();
+            // The pins of a round node read from left to right.
+            let right =
+                (1..if has_card { 1 } else { 4u8 }).map(|step| first.offset(2.1, 0.0, PIN_RADIUS * f32::from(step)));
+            let right = right.filter(|at| at.x + PIN_RADIUS < scene.view.width);
+            let places: Vec<Point> = down.chain(right).chain(left.clone().take(2)).chain(others).chain(left).collect();
             let is_clear = |at: &&Point| is_free(at) && !covers_text(list, **at);
             *places.iter().find(is_clear).or_else(|| places.iter().find(|at| is_free(at)))?
         }

@@ -5,7 +5,7 @@ use crate::model::Node;
 
 use super::geometry::{Point, clamp};
 use super::glyph::{ARC_REACH, STAR_REACH, glyph_for_kind, radius, scale_for_zoom};
-use super::ground::{FRAME_MARGIN, TITLE_HEIGHT};
+use super::ground::{TITLE_HEIGHT, frame_margin};
 use super::labels::{Font, MIN_STATUS_WIDTH};
 use super::layout::{Aspect, Footprint, Layout, LayoutKind};
 use super::view::{Camera, FIT_ZOOM, MIN_ZOOM, View};
@@ -18,8 +18,8 @@ const ZONE_MARGIN: f32 = 12.0;
 const REGION_MARGIN: f32 = 26.0;
 /// The room around a card for its marks, in pixels.
 const CARD_MARGIN: f32 = 6.0;
-/// Beside the outermost cards, that room grows by this share of what the canvas is wider than a phone's.
-const SIDE_MARGIN_SHARE: f32 = 0.045;
+/// A lesson step keeps a margin on each side: this share of what the canvas is wider than a phone's.
+const SIDE_MARGIN_SHARE: f32 = 0.04;
 const NARROW_WIDTH: f32 = 390.0;
 /// The largest ratio between the scales of the axes for a layout that has a shape to keep, such as a ring.
 const MAX_DISTORTION: f32 = 1.6;
@@ -121,9 +121,13 @@ pub(super) fn fit(view: &View, layout: &Layout) -> (Camera, Point) {
         for (footprint, is_beside) in footprints.iter().zip(&is_beside) {
             let mut reach = Reach::of(footprint, glyph, font, *is_beside, view, layout);
             if !layout.focus().frames.is_empty() {
-                reach.side += FRAME_MARGIN;
-                reach.up += FRAME_MARGIN + TITLE_HEIGHT - CARD_MARGIN;
-                reach.down += FRAME_MARGIN * 0.5;
+                let margin = frame_margin(view);
+                reach.side += margin;
+                reach.up += margin + TITLE_HEIGHT - CARD_MARGIN;
+                reach.down += margin * 0.5;
+            }
+            if layout.focus().is_step {
+                reach.side += (view.width - NARROW_WIDTH).max(0.0) * SIDE_MARGIN_SHARE;
             }
             x.include(footprint.at.x, scale.x, reach.side, reach.side);
             y.include(footprint.at.y, scale.y, reach.up, reach.down);
@@ -183,8 +187,7 @@ struct Reach {
 impl Reach {
     fn of(footprint: &Footprint, glyph: f32, font: Font, is_beside: bool, view: &View, layout: &Layout) -> Reach {
         if let Some(half) = footprint.template.and_then(|template| layout.card_half_size(template)) {
-            let side = half.x + CARD_MARGIN.max((view.width - NARROW_WIDTH) * SIDE_MARGIN_SHARE);
-            return Reach { side, up: half.y + 2.0 * CARD_MARGIN, down: half.y + CARD_MARGIN };
+            return Reach { side: half.x + CARD_MARGIN, up: half.y + 2.0 * CARD_MARGIN, down: half.y + CARD_MARGIN };
         }
         let body = (footprint.radius + ARC_REACH) * glyph;
         let name = (footprint.name_width * font.name_size).min(font.max_name_width);

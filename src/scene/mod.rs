@@ -103,7 +103,7 @@ pub(crate) fn build_narrated(
     list.pins.clear();
     list.over.clear();
     // Flows go first so that the rest of the live layer, and the messages, are painted over them.
-    let traffic = flows::measure_traffic(&scene);
+    let traffic = if narration.is_held { None } else { flows::measure_traffic(&scene) };
     flows::build(&scene, traffic.as_ref(), list);
     messages::draw(&scene, traffic.as_ref(), list);
     live::build(&scene, traffic.as_ref(), list);

@@ -249,7 +249,7 @@ const LOW_HEIGHT: f32 = 220.0;
 /// The same for a canvas narrower than [`PHONE_WIDTH`].
 const PHONE_LOW_HEIGHT: f32 = 300.0;
 /// The width below which a canvas is treated as a phone's.
-const PHONE_WIDTH: f32 = 480.0;
+pub(super) const PHONE_WIDTH: f32 = 480.0;
 
 #[cfg(test)]
 mod tests {

@@ -212,7 +212,7 @@ impl<P: Payload> World<P> {
     }
     /// Finds a node by its released name or its display name.
     pub fn find(&self, name: &str) -> Option<NodeId> {
-        self.find_released(name).or_else(|| self.find_released(self.to_released(name)))
+        self.find_released(name).or_else(|| self.find_shown(name))
     }
     /// Returns the messages in flight.
     pub fn flights(&self) -> impl Iterator<Item = &InFlightMessage<P>> {

@@ -8,17 +8,23 @@ use crate::scene::layer::{Anchor, Dash, Layer, Pen, Text};
 use crate::scene::layout::Frame;
 use crate::scene::text::text_width;
 use crate::scene::theme::ColorRole;
+use crate::scene::view::{PHONE_WIDTH, View};
 use crate::sim::NodeId;
 
-/// The room between a frame and its nodes, and the further room for its title, in pixels.
-pub(in crate::scene) const FRAME_MARGIN: f32 = 14.0;
+/// The room for a frame's title, in pixels.
 pub(in crate::scene) const TITLE_HEIGHT: f32 = 16.0;
-/// The width of a rack's rails, and the distance between their holes.
-const RAIL_WIDTH: f32 = 9.0;
+/// The width of a rack's rails as a share of its margin, and the distance between their holes.
+const RAIL_SHARE: f32 = 0.64;
 const HOLE_PITCH: f32 = 14.0;
+
+/// Returns the room between a frame and its nodes, in pixels.
+pub(in crate::scene) fn frame_margin(view: &View) -> f32 {
+    if view.width < PHONE_WIDTH { 7.0 } else { 14.0 }
+}
 
 pub(super) struct DrawnFrame {
     bounds: BoundingBox,
+    margin: f32,
     label: String,
     is_rack: bool,
 }
@@ -38,21 +44,22 @@ fn measure_frame(scene: &Scene, frame: &Frame) -> Option<DrawnFrame> {
         if sprite.card.is_none() {
             // Its name and its status are below it.
             let half_width = text_width(&scene.layout.label(scene.world, id), Font::REGULAR.name_size) * 0.5;
-            let bottom = max.y + Font::REGULAR.height(true) - FRAME_MARGIN * 0.5;
+            let bottom = max.y + Font::REGULAR.height(true);
             corners.extend([-half_width, half_width].map(|dx| Point::new(sprite.at.x + dx, bottom)));
         }
     }
     let (min, max) = bounding_box(corners)?;
-    let mut bounds = BoundingBox { min, max }.grow(FRAME_MARGIN);
+    let margin = frame_margin(scene.view);
+    let mut bounds = BoundingBox { min, max }.grow(margin);
     bounds.min.y -= TITLE_HEIGHT;
-    bounds.max.y -= FRAME_MARGIN * 0.5;
-    Some(DrawnFrame { bounds, label: tr!("{}", frame.label), is_rack: frame.is_rack })
+    bounds.max.y -= margin * 0.25;
+    Some(DrawnFrame { bounds, margin, label: tr!("{}", frame.label), is_rack: frame.is_rack })
 }
 
 impl DrawnFrame {
     pub fn title(&self) -> Text {
         let BoundingBox { min, max } = self.bounds;
-        let at = Point::new(min.x.midpoint(max.x), min.y + TITLE_HEIGHT);
+        let at = Point::new(min.x.midpoint(max.x), min.y + TITLE_HEIGHT * 0.75 + self.margin * 0.25);
         Text { weight: 600, halo: false, anchor: Anchor::Middle, ..Text::label(at, &self.label, ColorRole::Muted) }
     }
 
@@ -64,11 +71,12 @@ impl DrawnFrame {
             return layer.rect(min, size, 14.0, Some(ColorRole::Panel), Some(pen));
         }
         layer.rect(min, size, 3.0, Some(ColorRole::Panel), Some(Pen::new(ColorRole::Muted, 2.0)));
-        for left in [min.x, max.x - RAIL_WIDTH] {
-            layer.rect(Point::new(left, min.y), (RAIL_WIDTH, size.1), 2.0, Some(ColorRole::Muted), None);
+        let rail = self.margin * RAIL_SHARE;
+        for left in [min.x, max.x - rail] {
+            layer.rect(Point::new(left, min.y), (rail, size.1), 2.0, Some(ColorRole::Muted), None);
             for hole in 1..(size.1 / HOLE_PITCH) as u16 {
-                let at = Point::new(left + RAIL_WIDTH * 0.5, min.y + f32::from(hole) * HOLE_PITCH);
-                layer.circle(at, 1.5, Some(ColorRole::Paper), None);
+                let at = Point::new(left + rail * 0.5, min.y + f32::from(hole) * HOLE_PITCH);
+                layer.circle(at, rail / 6.0, Some(ColorRole::Paper), None);
             }
         }
     }

@@ -13,7 +13,7 @@ const MIN_HEIGHT: f32 = 44.0;
 const MAX_PHONE_WIDTH: f32 = 172.0;
 const MAX_BOX_BESIDE_PHONES: f32 = 140.0;
 /// The shares of the preferred height that are tried.
-const HEIGHT_SHARES: [f32; 10] = [1.25, 1.0, 0.85, 0.75, 0.67, 0.6, 0.54, 0.46, 0.36, 0.26];
+const HEIGHT_SHARES: [f32; 9] = [1.25, 1.0, 0.85, 0.75, 0.67, 0.6, 0.54, 0.46, 0.36];
 /// The gap between shapes in different rows or columns, as a share of the canvas, and its limits in pixels.
 const LINK_SHARE: f32 = 0.14;
 const LINK_LENGTHS: (f32, f32) = (26.0, 120.0);

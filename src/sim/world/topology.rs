@@ -50,6 +50,11 @@ impl<P: Payload> World<P> {
         self.nodes().map(|(id, _)| id).find(|id| self.released_name(*id) == name)
     }
 
+    pub(super) fn find_shown(&self, name: &str) -> Option<NodeId> {
+        let has_name = |id: &NodeId| self.is_shown_as(&self.names[id.0 as usize], name) && self.belongs(*id, name);
+        self.nodes().map(|(id, _)| id).find(has_name)
+    }
+
     /// Converts the display name of a node or a group to its released name. Any other name is returned unchanged, and so
     /// is one that covers a node as a released name, so that adding a display name never changes what a link means.
     pub(crate) fn to_released<'a>(&'a self, target: &'a str) -> &'a str {

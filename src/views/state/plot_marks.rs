@@ -29,9 +29,17 @@ pub(super) fn draw(painter: &mut PanelPainter, plot: &Plot, marks: &PlotMarks, f
         painter.layer.line(left, right, Pen::new(ColorRole::Text, 1.25).dash(Dash::Dashed));
         let text = tr!("{label}: {}", plot.format(*value));
         let inset = FONT.width(&text) * 0.5 + 4.0;
+        // A label stays on the side of its line that faces away from the others.
+        let mut sides = Vec::new();
+        if marks.lines.iter().all(|(other, _)| other <= value) {
+            sides.push(-GAP);
+        }
+        if marks.lines.len() == 1 || sides.is_empty() {
+            sides.push(GAP);
+        }
         let mut places = Vec::new();
         for x in [left.x + inset, right.x - inset, left.x.midpoint(right.x)] {
-            places.extend([-GAP, GAP].map(|dy| Point::new(x, left.y + dy)));
+            places.extend(sides.iter().map(|dy| Point::new(x, left.y + dy)));
         }
         place_label(painter, &text, &places, &data);
     }

@@ -26,7 +26,7 @@ const CROSS_CELL: f32 = 5.0;
 /// A plot of this height has a grid line halfway up.
 const MIN_HEIGHT_WITH_MIDDLE: f32 = 70.0;
 /// A plot of this height has a row above its data for the labels of faults.
-const MIN_HEIGHT_WITH_LABEL_ROW: f32 = 64.0;
+const MIN_HEIGHT_WITH_LABEL_ROW: f32 = 50.0;
 const LABEL_ROW_HEIGHT: f32 = 15.0;
 /// The number of a plot's latest faults that are labeled.
 const MAX_BAND_LABELS: usize = 3;

@@ -25,6 +25,37 @@ fn a_story_that_does_not_match_the_run_is_a_problem() {
 }
 
 #[test]
+fn a_contact_sheet_has_every_result() {
+    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("contact-sheet");
+    faultline(&["lesson", "crdt", "--step", "1", "--contact-sheet", &folder.to_string_lossy()])
+        .expect(0, &["crdt-1.png"]);
+    assert!(folder.join("crdt-1.png").is_file());
+}
+
+#[test]
+fn a_picture_that_cannot_be_read_is_reported_for_its_screen() {
+    let sentence = "This sentence is much too long to fit on the screen of an ordinary phone";
+    let report = check_with(&format!("story.actions = [\"{sentence}\"]")).text();
+    assert!(report.contains("picture: in the result at 390×844, \"This sentence is"), "{report}");
+    assert!(!report.contains("at 1280×720, \"This sentence is"), "{report}");
+}
+
+#[test]
+fn an_animation_of_a_guided_link_has_its_cards_and_events() {
+    let mut player = crate::shared::player::open("two-phase-commit");
+    player.offer_lesson(false);
+    player.dispatch(faultline::player::Action::ShowTask(0));
+    crate::shared::player::play_step(&mut player, 0.1);
+    let (moment, view) = player.share();
+    let link = player.link(&moment, &view).0.fragment;
+    let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("guided.svg");
+    let path = file.to_string_lossy();
+    faultline(&["animate", &link, "--from", "1s", "--to", "3s", "--out", &path]).expect(0, &["bytes"]);
+    let svg = std::io::read_to_string(std::fs::File::open(&file).expect("it was written")).expect("UTF-8");
+    assert!(svg.contains("$410") && svg.contains("The coordinator asks each bank"));
+}
+
+#[test]
 fn an_unknown_name_in_a_story_is_an_error() {
     let text = check_with("story.mark = [\"sever-1\"]").text();
     assert!(text.contains("story") && text.contains("sever-1"), "{text}");

@@ -40,14 +40,14 @@ fn assert_has(texts: &[String], wanted: &[&str]) {
 #[test]
 fn the_parts_of_a_request_add_up_to_its_latency() {
     let texts = follow_client(&mut open_document(parse_document(SCENARIO)));
-    assert_has(&texts, &["network 30 ms", "servers: service 20 ms", "client-1: done after 50 ms"]);
+    assert_has(&texts, &["network 30 ms", "servers: service 20 ms", "It is complete at client-1 after 50 ms"]);
 }
 
 #[test]
 fn a_request_to_a_crashed_server_spends_its_time_in_timeouts() {
     let mut player = open_document(parse_document(SCENARIO));
     player.dispatch(kill("server-1"));
-    assert_has(&follow_client(&mut player), &["servers: timeout 600 ms", "client-1: failed after"]);
+    assert_has(&follow_client(&mut player), &["servers: timeout 600 ms", "The request fails at client-1"]);
 }
 
 /// Returns a chain of calls in which the database takes 800 ms, and the clients wait for `timeout`.
@@ -112,7 +112,7 @@ fn a_link_carries_the_request() {
     let (moment, view) = player.share();
     let mut recipient = Player::from_link(&player.link(&moment, &view).0.fragment, true).expect("the link opens");
     recipient.dispatch(Action::Resize(900.0, 640.0));
-    assert_has(&finish(&mut recipient), &["network", "clients: done after"]);
+    assert_has(&finish(&mut recipient), &["network", "It is complete at clients"]);
     assert_eq!(recipient.timeline().run().digest(), player.timeline().run().digest());
 }
 
@@ -120,6 +120,6 @@ fn a_link_carries_the_request() {
 fn a_violation_leads_to_a_request() {
     let mut player = super::exports::player_with_violation();
     player.dispatch(Action::Story(StoryAction::FollowViolation(0)));
-    assert_has(&finish(&mut player), &["gateway-1 → client-4: message accepted"]);
+    assert_has(&finish(&mut player), &["“message accepted” goes from gateway-1 to client-4"]);
     assert_eq!(player.timeline().now().0, 1_940_786, "it is the message that was acknowledged and then lost");
 }

@@ -65,13 +65,18 @@ fn only_a_higher_delay_is_slow_and_few_links_say_so() {
 }
 
 #[test]
-fn titles_name_the_groups_that_are_shown() {
-    assert_shows(&texts(&canvas(&mut finish_step("deployment", 5))), &["NEW VERSION"], &["OLD VERSION"]);
-    let mut player = open_step("shared-state", 2);
-    assert_shows(&texts(&canvas(&mut player)), &["NAIVE", "RAFT"], &["NAIVE/", "RAFT/"]);
-    assert_eq!(line_names(&scenario_charts(&player)[0]), ["Naive", "Raft"]);
+fn a_chart_has_only_the_lines_of_the_groups_that_are_shown() {
     assert_eq!(line_names(&scenario_charts(&open_step("cloud", 5))[0]), ["South"]);
-    assert_shows(&texts(&canvas(&mut open_step("shared-state", 7))), &["Naive client"], &["Plain"]);
+}
+
+#[test]
+fn a_heading_names_only_the_groups_that_are_shown() {
+    let mut document = builtin("shared-state").unwrap();
+    document.lesson.as_mut().unwrap().steps[1].story = None;
+    let mut player = open_document(document);
+    player.offer_lesson(false);
+    player.dispatch(Action::Step(1));
+    assert_shows(&texts(&canvas(&mut player)), &["RAFT"], &["NAIVE", "RAFT/"]);
 }
 
 #[test]

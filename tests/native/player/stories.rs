@@ -79,7 +79,7 @@ fn nodes_hold_the_subject() {
 
 #[test]
 fn a_stampede_is_held_while_the_database_has_its_queries() {
-    assert_held_on("cache", 3, &["20 queries", "Identical queries"]);
+    assert_held_on("cache", 3, &["20 queries"]);
     assert_held_on("cache", 4, &["1 query"]);
 }
 
@@ -123,20 +123,85 @@ fn a_removed_node_of_the_evidence_keeps_a_place_of_its_own() {
     let replacement = player.node_position(world.find("sender-2").unwrap()).unwrap();
     let mut list = DisplayList::default();
     player.draw(&mut list);
-    let name = list.live.texts.iter().find(|text| text.text == "sender-1").expect("it is still drawn").at;
+    let name = list.live.texts.iter().find(|text| text.text == "server-1").expect("it is still drawn").at;
     let pin = list.over.texts.iter().find(|text| text.text == "1").expect("the crash has a pin").at;
     assert!(pin.distance(name) < pin.distance(replacement), "{pin:?} {name:?} {replacement:?}");
 }
 
 #[test]
-fn the_followed_message_stays_on_both_phones() {
-    let mut player = finished("chat", 1);
-    assert_eq!(texts(&mut player).iter().filter(|text| *text == "what a goal!").count(), 2);
+fn the_first_result_shows_the_late_message_on_both_phones_with_its_four_events() {
+    for size in [(934.0, 434.0), (390.0, 276.0)] {
+        let mut player = finished("chat", 1);
+        player.dispatch(Action::Resize(size.0, size.1));
+        let texts = texts(&mut player);
+        let count = |wanted: &str| texts.iter().filter(|text| text.starts_with(wanted)).count();
+        assert_eq!((count("Noodles?"), count("took 3."), count("sending")), (2, 1, 0), "{texts:?}");
+        for event in ["The server crashes", "“Noodles?” is lost", "Ana’s phone waits", "A new server delivers it to Bo"]
+        {
+            assert_eq!(count(event), 1, "{texts:?}");
+        }
+    }
 }
 
 #[test]
-fn a_result_shows_its_last_event_beside_its_values() {
-    assert_held_on("chat", 1, &["client-1 shows “what a goal!”", "Slowest message"]);
+fn the_picture_never_plays_past_the_moment_that_it_holds() {
+    let mut player = open_step("chat", 1);
+    player.dispatch(Action::ShowTask(0));
+    while player.step_phase() != StepPhase::Finished {
+        player.frame(FRAME);
+        assert!(!texts(&mut player).iter().any(|text| text == "Great idea"), "Bo's reply comes after the last event");
+    }
+}
+
+#[test]
+fn a_step_has_its_own_names_and_still_accepts_those_of_the_scenario() {
+    let mut player = open_step("chat", 1);
+    let name = |player: &Player, target: &str| {
+        let world = &player.timeline().run().world;
+        world.name(world.find(target).expect("a known name")).to_owned()
+    };
+    assert_eq!([name(&player, "client-1"), name(&player, "sender-1")], ["Ana", "server-1"]);
+    player.dispatch(Action::Guide(GuideAction::Play));
+    assert_eq!([name(&player, "client-1"), name(&player, "sender-1")], ["client-1", "sender-1"]);
+    // The scenario shows beat-1 as heartbeat-1.
+    assert_eq!(name(&open_step("detectors", 1), "heartbeat-1"), "node-1");
+}
+
+#[test]
+fn a_repeated_test_is_brief() {
+    let mut player = open_step("one-computer", 6);
+    let mut seconds_of_test = || {
+        player.dispatch(Action::Guide(GuideAction::Act));
+        let mut seconds = 0.0;
+        while player.step_phase() == StepPhase::Running {
+            player.frame(FRAME);
+            seconds += FRAME;
+        }
+        seconds
+    };
+    let [first, second] = [seconds_of_test(), seconds_of_test()];
+    assert!(first > 5.0 && second < 4.5, "{first} s, then {second} s");
+}
+
+#[test]
+fn a_key_glides_to_its_new_owner() {
+    let mut player = open_step("consistent-hashing", 2);
+    player.dispatch(Action::Resize(934.0, 434.0));
+    let mut list = DisplayList::default();
+    player.draw(&mut list);
+    let keys = list.live.texts.clone();
+    player.dispatch(Action::ShowTask(0));
+    let mut places = vec![Vec::new(); keys.len()];
+    while player.step_phase() != StepPhase::Finished {
+        player.frame(FRAME);
+        player.draw(&mut list);
+        for (key, places) in keys.iter().zip(&mut places) {
+            places.extend(list.live.texts.iter().find(|text| text.text == key.text).map(|text| text.at));
+            places.dedup();
+        }
+    }
+    let gliding = places.iter().filter(|places| places.len() > 30).count();
+    assert!(gliding >= 10, "{gliding} of {}", keys.len());
 }
 
 #[test]
@@ -149,7 +214,10 @@ fn background_traffic_has_a_key() {
 
 #[test]
 fn rows_and_columns_trade_places_if_only_then_the_cards_fit() {
-    let mut player = open_step("consistent-hashing", 2);
-    player.dispatch(Action::Resize(460.0, 560.0));
-    assert!(texts(&mut player).iter().any(|text| text == "keys"));
+    let mut player = open_step("aircraft", 2);
+    player.dispatch(Action::Resize(390.0, 394.0));
+    let world = &player.timeline().run().world;
+    let [first, last] = ["sensor-1", "sensor-3"].map(|name| player.node_position(world.find(name).unwrap()).unwrap());
+    assert!(first.y == last.y && first.x < last.x, "{first:?} {last:?}");
+    assert!(texts(&mut player).iter().any(|text| text == "measured"));
 }

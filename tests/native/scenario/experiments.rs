@@ -142,7 +142,8 @@ fn a_fix_applies_from_the_start_and_watching_the_solution_earns_nothing() {
     player.dispatch(Action::Guide(GuideAction::Act));
     assert!(!play_step(&mut player, FRAME).is_expected);
     player.dispatch(Action::Guide(GuideAction::ShowSolution));
-    assert_eq!(play_step(&mut player, FRAME).remark.as_deref(), Some("One solution: set Retries to 3."));
+    assert_eq!(play_step(&mut player, FRAME).remark.as_deref(), Some("This is one solution."));
+    assert_eq!(player.timeline().settings(), [("retries".to_owned(), Value::Number(3.0))]);
     assert!(player.finished_steps().is_empty());
 
     player.dispatch(Action::Guide(GuideAction::Again));

@@ -20,13 +20,19 @@ fn open_lesson(document: &Document) -> Player {
     player
 }
 
-/// Covers the stated answers for several seeds and delays, what the texts name, the challenges and the limits on length.
+/// Covers the stated answers for several seeds and delays, what the texts name, the challenges, the limits on length,
+/// and the pictures on a laptop and a phone.
 #[test]
 fn every_lesson_passes_the_authors_check() {
+    let with_pictures: Vec<&str> = sample(builtins(), 1, 4).collect();
     let check = |name: &str| {
         let file = format!("static/scenarios/{name}.toml");
         let [runs, blind] = quick_or_long(["1", "0"], ["12", "40"]);
-        let report = faultline(&["lesson", &file, "--strict", "--runs", runs, "--blind", blind]).text();
+        let mut arguments = vec!["lesson", &file, "--strict", "--runs", runs, "--blind", blind];
+        if !with_pictures.contains(&name) {
+            arguments.push("--no-pictures");
+        }
+        let report = faultline(&arguments).text();
         (!report.trim_end().ends_with("problems: 0")).then_some(report)
     };
     let failures: Vec<String> = builtins().filter_map(check).collect();

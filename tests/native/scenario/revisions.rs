@@ -1,4 +1,4 @@
-//! Links to the earlier revisions of challenges and exercises, which are graded as they were when they were handed out.
+//! Links to the earlier revisions of steps and exercises, which are graded as they were when they were handed out.
 #![expect(clippy::disallowed_methods, reason = "the tests read the stored revisions")]
 
 use std::fs;
@@ -38,7 +38,7 @@ fn open(fragment: &str) -> Player {
 }
 
 #[test]
-fn an_earlier_challenge_opens_without_a_notice_and_its_solution_still_wins() {
+fn an_earlier_step_opens_without_a_notice_and_still_has_its_result() {
     for (name, revision, step) in kept_steps() {
         let fragment = format!("1~{name}.r~{revision}.step~{step}.end");
         let decoded = link::read(&fragment).expect("a valid link");
@@ -46,8 +46,10 @@ fn an_earlier_challenge_opens_without_a_notice_and_its_solution_still_wins() {
         assert_eq!(decoded.moment.document.problems(), [], "{name}");
 
         let mut player = open(&fragment);
-        player.dispatch(Action::Guide(GuideAction::ShowSolution));
-        assert!(play_step(&mut player, 0.1).is_expected, "{name}");
+        if player.guided_step().expect("a guided step").result.is_some() {
+            player.dispatch(Action::ShowTask(0));
+            assert!(play_step(&mut player, 0.1).is_expected, "{name}, step {step}");
+        }
         let (moment, display) = player.share();
         let shared = link::read(&link::write(&moment, &display).fragment).expect("a valid link");
         assert_eq!(shared.moment.document.revision, revision, "{name}");

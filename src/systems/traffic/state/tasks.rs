@@ -72,7 +72,7 @@ pub fn panel(scope: &Scope, &FanOut { root, workers }: &FanOut) -> Panel {
         for span in &mut planning {
             span.chip = Chip::solid("", Hue::Series(2));
         }
-        lanes.push(scope.lane(Label { node: Some(root.id), ..Label::new(tr!("planning")) }, planning));
+        lanes.push(scope.lane(Label::new(tr!("planning")), planning));
     }
     let lane = |worker: &Instance<Server>| {
         let mut worker_spans = spans.remove(&worker.id).unwrap_or_default();

@@ -105,7 +105,8 @@ fn outages_panel(scope: &Scope, servers: &[Instance<Server>]) -> Option<Panel> {
     }
     let mut lanes = Vec::new();
     for replica in replicas {
-        let label = Label { node: Some(replica.id), ..Label::new(scope.name(replica.id)) };
+        // The lane itself shows that the replica is down.
+        let label = Label { note: String::new(), ..scope.label(replica.id) };
         lanes.push(scope.lane(label, vec![uptime.clone()]));
     }
     lanes.push(scope.lane(Label::new(tr!("whole site")), service));
