@@ -16,7 +16,7 @@ const TIMEOUT_MS = 120_000;
 /** @typedef {{ name: string, fragment: string, victim: string, embed?: boolean }} Visit */
 /** @type {Visit[]} */
 const VISITS = [
-  { name: "opening page", fragment: "", victim: "sender-1" },
+  { name: "opening page", fragment: "", victim: "server-1" },
   { name: "scenario", fragment: "#1.raft", victim: "server-1" },
   { name: "link", fragment: "#1~raft.kill~server-2~2s.at~4s.end", victim: "server-1" },
   { name: "embed", fragment: "#1.raft", victim: "server-1", embed: true },

@@ -73,16 +73,22 @@ pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, C
     // Video encoders require an even width and height.
     let (width, height) = (args.width & !1, (args.width * 5 / 8).max(min_height) & !1);
     let size = (width as f32, height as f32);
-    let start = input.at(args.from);
-    let to = args.to.map_or(start.at + DEFAULT_LENGTH, |to| Time(to.0));
-    let mut player = player_at(&input, start, size, args.theme.unwrap_or(ThemeArg::Light))?;
+    let is_guided = input.link.as_ref().is_some_and(|link| link.shown.is_guided());
+    // The story of a lesson step is known only at its result, which is where its link points.
+    let cursor = input.at(if is_guided { None } else { args.from });
+    let mut player = player_at(&input, cursor, size, args.theme.unwrap_or(ThemeArg::Light))?;
+    let (from, to) = match player.plan_finished_experiment() {
+        Some(interval) if args.from.is_none() => interval,
+        _ => (input.at(args.from).at, input.at(args.from).at + DEFAULT_LENGTH),
+    };
+    let to = args.to.map_or(to, |to| Time(to.0));
     if let Some(speed) = args.speed {
         player.dispatch(Action::Speed(speed));
     }
     player.dispatch(Action::Caption(args.caption.clone()));
     let is_svg = extension(path) == "svg";
     let fps = args.fps.unwrap_or(if is_svg { SVG_FRAME_RATE } else { DEFAULT_FRAME_RATE });
-    let spec = AnimationSpec { from: start.at, to, rate: fps, view: args.view.kind(), size };
+    let spec = AnimationSpec { from, to, rate: fps, view: args.view.kind(), size };
     let mut animation = player.animation(spec).map_err(CliError::new)?;
     if is_svg {
         let file = Destination::create(Path::new(path))?;

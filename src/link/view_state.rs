@@ -149,3 +149,11 @@ impl Default for ViewState {
         }
     }
 }
+
+impl ViewState {
+    /// Returns whether the link opens the guided screen of a lesson step.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn is_guided(&self) -> bool {
+        self.views.iter().any(|view| view == GUIDED_VIEW)
+    }
+}

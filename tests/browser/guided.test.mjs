@@ -41,15 +41,19 @@ for (const [device, options] of Object.entries({ projector: PROJECTOR, phone: PH
     for (const way of ["All scenarios", "Build your own", "Play"]) assert(shown.includes(way), way);
     assert.deepEqual([...(await sticksOut(page)), ...(await wrong(page))], []);
 
-    await button(page, "Some are lost").click();
+    await button(page, "It never arrives").click();
     await button(page, "Kill").click();
     await finished(page);
-    assert.match(await page.locator(".answer.right").innerText(), /They arrive late/);
-    assert.match(await page.locator(".outcome").innerText(), /slowest took [\d.]+\ss instead of \d+\sms[^]*the phones still had theirs/);
+    assert.match(await page.locator(".answer.right").innerText(), /It arrives late/);
+    assert.match(await page.locator(".outcome").innerText(), /It took [\d.]+\ss instead of \d+\sms, but it arrived/);
+    const events = await page.getByRole("list", { name: "What led here" }).textContent();
+    assert.match(events, /The server crashes.*is lost with it.*sends it again.*A new server delivers it/);
     assert(await page.locator(".evidence-panel canvas").isVisible(), "the latency plot stays");
     assert.deepEqual(await wrong(page), []);
     await page.getByRole("button", { name: /^Next: Add a server/ }).click();
-    await button(page, "Add a sender").waitFor();
+    await button(page, "Add a server").waitFor();
+    await button(page, "Previous step").click();
+    await title(page, "A server crashes");
   });
 }
 
@@ -78,7 +82,7 @@ test("a challenge is solved by hand, and the gallery shows it", async (t) => {
   const ejectionTime = page.getByRole("slider", { name: /^Ejection time/ });
   while (parseFloat(await ejectionTime.getAttribute("aria-valuetext")) > 5) await ejectionTime.press("ArrowLeft");
   await button(page, "Test it").click();
-  await playUntil(page.getByText(/^Solved, here and in 4 more runs: .*least-connections/));
+  await playUntil(page.getByText(/^Solved, here and in 4 more runs/));
   await page.getByRole("link", { name: "All scenarios" }).click();
   await page.locator("summary", { hasText: "Side trips" }).click();
   await page.locator('.card[data-name="balancing"]').getByText("★ challenge solved").waitFor();
@@ -86,21 +90,42 @@ test("a challenge is solved by hand, and the gallery shows it", async (t) => {
 
 test("a click on a node offers Kill, and the result says what happened instead", async (t) => {
   const page = await open(t, "#1~raft.step~3.end");
-  await click(page, "client-1");
+  await click(page, "Ana");
   await page.getByRole("group", { name: "Actions" }).getByRole("button", { name: "Kill" }).click();
   await finished(page);
-  await page.getByText("You tried something else: kill client-1.").waitFor();
+  await page.getByText("You tried something else: Ana crashes.").waitFor();
   await button(page, "↺ Again").click();
-  await componentIs(page, "client-1", "up");
+  await componentIs(page, "Ana", "up");
 });
 
 test("a link's tools are below it, clear of its tooltip", async (t) => {
   const page = await open(t, "#1~two-phase-commit.step~6.end");
-  const [from, to] = [await place(page, "coordinator-1"), await place(page, "bank-2")];
+  const [from, to] = [await place(page, "Coordinator"), await place(page, "bank-2")];
   const middle = (from.y + to.y) / 2;
   await page.mouse.click((from.x + to.x) / 2, middle);
   const tools = page.getByRole("group", { name: "Actions" }).filter({ hasText: "Cut" });
   assert((await tools.boundingBox()).y > middle);
+});
+
+test("a link is cut by keyboard", async (t) => {
+  const page = await open(t, "#1~two-phase-commit.step~6.end");
+  await button(page, "Cut: Coordinator – bank-2").press("Enter");
+  await page.waitForURL(/cut~coordinator-1~bank-2/);
+});
+
+test("a definition opens when it is pointed at, but not under a resting pointer", async (t) => {
+  const page = await open(t, "");
+  await killAndSkip(page);
+  const term = page.locator(".outcome .term").first();
+  const isOpen = () => term.evaluate((element) => getComputedStyle(element, "::after").content !== "none");
+  await term.hover();
+  assert(await isOpen());
+  await button(page, "↺ Again").press("Enter");
+  await button(page, "Kill").press("Enter");
+  await button(page, "Skip to the result").press("Enter");
+  await finished(page);
+  await page.locator(".outcome .term:hover").waitFor();
+  assert(!(await isOpen()));
 });
 
 test("a notice stays in place until it has faded, and then takes no room", async (t) => {

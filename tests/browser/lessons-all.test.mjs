@@ -27,8 +27,8 @@ async function misfits(page, place) {
       const body = document.querySelector(".step-body");
       const button = document.querySelector("button.act")?.getBoundingClientRect();
       const atButton = button && document.elementFromPoint(button.x + button.width / 2, button.y + button.height / 2);
-      // A result is scrolled into view. The set-up before it, and the events that led to it, may need scrolling.
-      const result = document.querySelector('[data-phase="finished"] .outcome')?.getBoundingClientRect();
+      // On a phone, a result is scrolled into view, and what surrounds it may need scrolling.
+      const result = innerWidth < 760 && document.querySelector('[data-phase="finished"] .outcome')?.getBoundingClientRect();
       const hidden = result ? result.height - body.clientHeight : body.scrollHeight - body.clientHeight;
       if (hidden > 4) return `${hidden} px of text are hidden`;
       return button && !atButton?.closest("button.act") ? "the button is covered" : "";
@@ -47,6 +47,21 @@ async function act(page) {
   while ((await hint.innerText()) !== "Show a solution") await hint.click();
   await hint.click();
 }
+
+test("the pictures have the room that `faultline lesson` checks them in", async (t) => {
+  const page = await stage.open(t, "", { firstVisit: true });
+  await page.getByRole("button", { name: "Kill", exact: true }).click();
+  await page.locator("#skip-ahead").click();
+  await page.locator(".answer.right").waitFor();
+  // These are `SCREENS` in src/cli/lesson/attempts.rs.
+  for (const [index, expected] of [[934, 620], [390, 394]].entries()) {
+    await page.setViewportSize(SIZES[index]);
+    await settled(page);
+    const [canvas, panel] = [await page.locator(".stage").boundingBox(), await page.locator(".evidence-panel").boundingBox()];
+    const room = [canvas.width, panel.y + panel.height - canvas.y];
+    assert(room.every((length, axis) => Math.abs(length - expected[axis]) <= 8), `${room} instead of ${expected}`);
+  }
+});
 
 for (const name of sampled(names, 36, 9)) {
   test(`every step fits and reaches its result: ${name}`, { timeout: 600_000 }, async (t) => {

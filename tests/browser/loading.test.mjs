@@ -193,7 +193,7 @@ test("the live run takes over at the poster's time, and carries out a click", as
 test("the first screen takes over from its poster, and a click on the server offers Kill", async (t) => {
   const app = await halfwayHost(t, APP);
   const page = await open(t, app.url, { firstVisit: true });
-  await page.mouse.click(...(await positionIn(page.locator("#boot img"), "sender-1")));
+  await page.mouse.click(...(await positionIn(page.locator("#boot img"), "server-1")));
   await progress(page.getByRole("progressbar"), 0.499);
   await page.waitForTimeout(1500);
   app.finish();
@@ -207,10 +207,10 @@ for (const [width, height] of sampled([[1440, 900], [1280, 720]], 2)) {
     const app = await halfwayHost(t, APP);
     const page = await open(t, app.url, { firstVisit: true, width, height });
     await page.locator("#boot .answer").first().waitFor();
-    const [x, y] = await positionIn(page.locator("#boot img"), "sender-1");
+    const [x, y] = await positionIn(page.locator("#boot img"), "server-1");
     await progress(page.getByRole("progressbar"), 0.499);
     app.finish();
-    const node = await page.locator("button[data-x]", { hasText: "sender-1" }).evaluate((button) => ({ ...button.dataset }));
+    const node = await page.locator("button[data-x]", { hasText: "server-1" }).evaluate((button) => ({ ...button.dataset }));
     const canvas = await page.locator(".stage canvas").boundingBox();
     const distance = Math.hypot(canvas.x + Number(node.x) - x, canvas.y + Number(node.y) - y);
     assert(distance < 3, `${distance} px`);

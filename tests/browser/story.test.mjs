@@ -14,13 +14,13 @@ test("a result is held at its evidence, and can be watched again", async (t) => 
   const page = await stage.open(t, "#1~cache.step~3.end", { firstVisit: true });
   await button(page, "Let it expire").click();
   await button(page, "Skip to the result").click();
-  await page.getByText(/(held at|rewound to) the evidence/).waitFor();
+  await page.getByText(/paused at event \d/).waitFor();
   const held = await clock(page);
-  await page.getByRole("list", { name: "What led here" }).getByText("The copy has expired").waitFor();
+  await page.getByRole("list", { name: "What led here" }).getByText("The copy expires").waitFor();
   await button(page, "↺ Watch it again").click();
   await page.getByText(/slowed \d+×/).waitFor();
   assert((await clock(page)) < held);
-  await playUntil(page.getByText(/(held at|rewound to) the evidence/));
+  await playUntil(page.getByText(/paused at event \d/));
   assert.equal(await clock(page), held);
   assert.deepEqual(await wrong(page), []);
 });
@@ -28,8 +28,8 @@ test("a result is held at its evidence, and can be watched again", async (t) => 
 test("the button of the first screen covers no link", async (t) => {
   const page = await stage.open(t, "", { firstVisit: true, width: 1280, height: 720 });
   const box = await button(page, "Kill").boundingBox();
-  const sender = await place(page, "sender-1");
-  assert(box.y + box.height < sender.y - 20 || box.y > sender.y + 20, "the links of the sender are level with it");
+  const server = await place(page, "server-1");
+  assert(box.y + box.height < server.y - 20 || box.y > server.y + 20, "the links of the server are level with it");
 });
 
 test("a client's request is followed, and its link follows it too", async (t) => {

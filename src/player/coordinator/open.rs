@@ -49,7 +49,7 @@ impl Player {
     /// Opens a link to a lesson step at a time, with the step's cards and story. Returns `None` for any other link.
     #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn at_guided_link(link: &DecodedLink, moment: &Moment) -> Option<Player> {
-        if !link.shown.views.iter().any(|view| view == link::GUIDED_VIEW) {
+        if !link.shown.is_guided() {
             return None;
         }
         let shown = ViewState { digest: None, from: None, playing: false, ..link.shown.clone() };

@@ -418,6 +418,17 @@ impl Player {
         }
     }
 
+    /// Plans the story of a step whose result the run has reached, and returns the interval from its action to that result.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn plan_finished_experiment(&mut self) -> Option<(Time, Time)> {
+        let experiment = self.timeline.run().experiment()?;
+        experiment.outcome()?;
+        let story = self.plan_now(Goal::Experiment(experiment.started_at()?))?;
+        let interval = (story.prologue, story.to);
+        self.narrator.experiment = Some(story);
+        Some(interval)
+    }
+
     /// Returns the story that paces an exported interval, unless the user has chosen a speed.
     pub(super) fn story_for_export(&self, from: Time, to: Time) -> Option<Rc<Story>> {
         let covers = |story: &&Rc<Story>| story.from < to && from < story.to;

@@ -41,6 +41,7 @@ fn a_picture_that_cannot_be_read_is_reported_for_its_screen() {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the test reads the file that the command wrote")]
 fn an_animation_of_a_guided_link_has_its_cards_and_events() {
     let mut player = crate::shared::player::open("two-phase-commit");
     player.offer_lesson(false);
@@ -50,8 +51,8 @@ fn an_animation_of_a_guided_link_has_its_cards_and_events() {
     let link = player.link(&moment, &view).0.fragment;
     let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("guided.svg");
     let path = file.to_string_lossy();
-    faultline(&["animate", &link, "--from", "1s", "--to", "3s", "--out", &path]).expect(0, &["bytes"]);
-    let svg = std::io::read_to_string(std::fs::File::open(&file).expect("it was written")).expect("UTF-8");
+    faultline(&["animate", &link, "--out", &path]).expect(0, &["bytes"]);
+    let svg = std::fs::read_to_string(&file).expect("it was written");
     assert!(svg.contains("$410") && svg.contains("The coordinator asks each bank"));
 }
 

@@ -419,7 +419,8 @@ fn caches_and_tasks_match_the_log() {
     });
     check_frames("breaking-up-tasks.slow~worker-1~10~6s", |frame| {
         let Widget::Lanes(lanes) = &frame.panel("A job").widget else { panic!("no lanes") };
-        for lane in &lanes.lanes {
+        // The first lane is the coordinator's planning.
+        for lane in &lanes.lanes[1..] {
             let log = frame.player.timeline().log().iter().filter(|record| record.at >= lanes.from);
             let served = log.filter(|record| {
                 Some(record.node) == lane.label.node && matches!(record.what, RecordKind::Served { .. })

@@ -35,10 +35,6 @@ pub fn newcomer(scope: &Scope, servers: &[NodeId]) -> Option<NodeId> {
     servers.last().copied().filter(|_| is_new)
 }
 
-fn has_router(scope: &Scope) -> bool {
-    scope.authority::<LoadBalancer>().is_some()
-}
-
 /// Adds exactly `lines` lines of chips, so that the card keeps its size. The last chip counts those that do not fit.
 fn with_chips(mut card: Card, mut chips: Vec<Chip>, lines: usize) -> Card {
     let (count, room) = (chips.len(), lines * CHIPS_PER_LINE);
@@ -84,27 +80,32 @@ fn database_cards(scope: &Scope) -> Vec<Card> {
     scope.all::<Server>().iter().map(|database| Card::new(database.id).picture(Icon::Database)).collect()
 }
 
-/// Shows the share of each cache's requests that miss. A cache without a router shows when its copies expire instead.
-pub fn held_keys(scope: &Scope) -> Vec<Card> {
-    let is_sharded = has_router(scope);
-    let mut cards = if is_sharded { Vec::new() } else { database_cards(scope) };
+/// Shows when the copies of the first keys expire.
+pub fn expiry_cards(scope: &Scope) -> Vec<Card> {
+    let mut cards = database_cards(scope);
     for cache in scope.all::<Cache>() {
         let mut card = Card::new(cache.id);
-        if is_sharded {
-            let count = |metric| count_samples(scope, cache.id, metric, WINDOW) as u64;
-            let share = ratio(count("misses"), count("misses") + count("hits"));
-            let hue = Hue::Caution.bad_if(share > 0.25);
-            card = card.line(CardLine::Gauge(Bar::new(Label::new(tr!("misses")), share, hue, format_percent(share))));
-        } else {
-            card.lines.extend((0..TIMED_KEYS).map(|key| copy_gauge(scope, &cache, key)));
-        }
+        card.lines.extend((0..TIMED_KEYS).map(|key| copy_gauge(scope, &cache, key)));
         cards.push(card);
     }
     cards
 }
 
+/// Shows the share of each cache's requests that miss.
+pub fn held_keys(scope: &Scope) -> Vec<Card> {
+    let mut cards = Vec::new();
+    for cache in scope.all::<Cache>() {
+        let count = |metric| count_samples(scope, cache.id, metric, WINDOW) as u64;
+        let share = ratio(count("misses"), count("misses") + count("hits"));
+        let gauge =
+            Bar::new(Label::new(tr!("misses")), share, Hue::Caution.bad_if(share > 0.25), format_percent(share));
+        cards.push(Card::new(cache.id).line(CardLine::Gauge(gauge)));
+    }
+    cards
+}
+
 /// Lists every key that a cache holds.
-fn contents_cards(scope: &Scope) -> Vec<Card> {
+pub fn contents_cards(scope: &Scope) -> Vec<Card> {
     let mut cards = database_cards(scope);
     for cache in scope.all::<Cache>() {
         let mut chips = Vec::new();
@@ -118,11 +119,8 @@ fn contents_cards(scope: &Scope) -> Vec<Card> {
 }
 
 /// Spreads a fixed set of hashes over the caches by hash mod N. Each has the color of its owner before the newest cache
-/// joined, and is solid if it has moved. A cache without a router lists its keys instead.
+/// joined, and is solid if it has moved.
 pub fn owned_keys(scope: &Scope) -> Vec<Card> {
-    if !has_router(scope) {
-        return contents_cards(scope);
-    }
     let Some(router) = scope.authority::<LoadBalancer>().and_then(|router| router.state) else { return Vec::new() };
     let servers: Vec<NodeId> = router.calls.chooser.servers().collect();
     let count_before = servers.len() - usize::from(newcomer(scope, &servers).is_some());
@@ -143,7 +141,7 @@ pub fn owned_keys(scope: &Scope) -> Vec<Card> {
 
 /// Shows a chip for each recent request that waited at a cache, and for each recent query of a database. Those that
 /// are still open are solid. The clients must read only key 0.
-fn stampede_cards(scope: &Scope) -> Vec<Card> {
+pub fn stampede_cards(scope: &Scope) -> Vec<Card> {
     let chips = |count: usize, open: usize, hue: Hue| -> Vec<Chip> {
         let fill = |index: usize| if index + open < count { Fill::Light } else { Fill::Solid };
         (0..count).map(|index| key_chip(0, hue, fill(index))).collect()
@@ -171,9 +169,6 @@ fn stampede_cards(scope: &Scope) -> Vec<Card> {
 pub fn hot_keys(scope: &Scope) -> Vec<Card> {
     /// The rate that fills the gauge.
     const FULL_RATE: u64 = 50;
-    if !has_router(scope) {
-        return stampede_cards(scope);
-    }
     let card = |cache: &Instance<Cache>| {
         let mut counts: SortedMap<u64, u64> = SortedMap::new();
         for record in scope.records(Micros::secs(1)).filter(|record| record.node == cache.id) {
