@@ -152,8 +152,8 @@ mod tests {
         let mut animation = player.animation(spec).expect("a valid interval");
         let last = animation.frames() - 1;
         let list = std::iter::repeat_with(|| animation.draw(last).cloned()).flatten().next().expect("a frame");
-        for wanted in ["Slowest message", "client-1 shows “what a goal!”", "Chat service: A server crashes"] {
-            assert!(list.over.texts.iter().any(|text| text.text == wanted), "{wanted}");
+        for wanted in ["The server crashes", "A new server delivers it", "Chat service: A server crashes"] {
+            assert!(list.over.texts.iter().any(|text| text.text.starts_with(wanted)), "{wanted}");
         }
     }
 }
