@@ -141,8 +141,11 @@ fn glossary() -> String {
         entries.sort_by_key(|(name, _)| name.to_lowercase());
         let term = |(name, definition): (&String, &Value)| {
             let definition = definition.as_str().unwrap_or_else(|| panic!("the definition of {name} must be a string"));
-            let definition = if is_site() && key == "terms" { "" } else { definition };
-            format!("Term {{ name: {name:?}, definition: {definition:?} }},\n")
+            let definition = match key {
+                "metrics" => format!("crate::tooltip!({definition:?})"),
+                _ => format!("{:?}", if is_site() { "" } else { definition }),
+            };
+            format!("Term {{ name: {name:?}, definition: {definition} }},\n")
         };
         format!(
             "static {}: &[Term] = &[\n{}];\n",

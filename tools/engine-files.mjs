@@ -17,6 +17,19 @@ const XZ_OPTIONS = ["--lzma2=preset=9e,dict=4MiB,pb=0,lc=4", "--check=crc32", "-
 const locate = (tool) => execFileSync("sh", ["tools/setup.sh", "where", tool], { encoding: "utf8" }).trim();
 
 /**
+ * Blanks most of the hash that ends each import's name, in a wasm file and its script. Random digits do not compress.
+ * @param {string} bundle
+ * @param {string} engine
+ */
+function shortenImportHashes(bundle, engine) {
+  const paths = [join(bundle, `${engine}_bg.wasm`), join(bundle, `${engine}.js`)];
+  const names = WebAssembly.Module.imports(new WebAssembly.Module(readFileSync(paths[0]))).map(({ name }) => name);
+  const shorten = (/** @type {string} */ text) => text.replace(/(__wbg_\w+?_[0-9a-f]{4})[0-9a-f]{12}/g, `$1${"_".repeat(12)}`);
+  if (new Set(names.map(shorten)).size < new Set(names).size) return;
+  for (const path of paths) writeFileSync(path, shorten(readFileSync(path, "latin1")), "latin1");
+}
+
+/**
  * Replaces a wasm file with its compressed form, and returns the new name.
  * @param {string} bundle
  * @param {string} path
@@ -36,6 +49,7 @@ function compress(bundle, path) {
 export function addEngineFiles(bundle, release) {
   const entries = ENGINES.map((engine) => {
     const wasm = `${engine}_bg.wasm`;
+    if (release) shortenImportHashes(bundle, engine);
     const path = release ? compress(bundle, wasm) : wasm;
     const bytes = readFileSync(join(bundle, path));
     const script = `${wasm}.js`;

@@ -60,6 +60,11 @@ interface Window {
   /** modules/parts.js. */
   faultlineDefinition?(name: string): string | undefined;
   faultlineLoadDefinitions?(): Promise<unknown>;
+  /** tooltips.js. The text of each tooltip, by its key. */
+  faultlineTooltips?: Record<string, string>;
+  /** modules/parts.js. */
+  faultlineTooltip?(key: string): string | undefined;
+  faultlineLoadTooltips?(): Promise<boolean>;
   /** quickjs.js. Resolves to the engine of modules/quickjs/engine.js. */
   faultlineQuickJs?(math: Function): Promise<object>;
   /** modules/parts.js. Downloads quickjs.js and calls it. */

@@ -1,5 +1,5 @@
 // Adds the files that `faultline site` derives from the scenarios to a build: posters, one page per scenario, the gallery,
-// its search index and the glossary.
+// its search index, the glossary and the tooltips.
 
 import { execFileSync, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { SCENARIO_FOLDERS } from "./scenario-files.mjs";
 
-const GENERATED = ["posters", "motion", "steps", "s", "gallery.html", "glossary.html", "search.json"];
+const GENERATED = ["posters", "motion", "steps", "s", "gallery.html", "glossary.html", "search.json", "tooltips.js"];
 const GALLERY_TEMPLATE = "static/site/gallery.html";
 const CACHE = join(process.env.CARGO_TARGET_DIR ?? "target", "site");
 const GENERATOR_PID = `${CACHE}.pid`;

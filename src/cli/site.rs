@@ -1,5 +1,6 @@
 //! `faultline site`: generates the parts of the website that derive from the scenarios: still and animated posters, a
-//! static page per scenario, the steps for the loading screen, the gallery cards, the search index and the glossary.
+//! static page per scenario, the steps for the loading screen, the gallery cards, the search index, the glossary and
+//! the tooltips.
 
 mod exercise;
 mod first_step;
@@ -9,6 +10,7 @@ mod lesson;
 mod motion;
 mod social_previews;
 mod thumbnail;
+mod tooltips;
 
 use std::fs;
 use std::path::Path;
@@ -65,6 +67,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     write(&folder.join("search.json"), format!("{}\n", serde_json::json!(SearchIndex::default())))?;
     let documents = gallery_order().map(|(_, name)| builtin(name)).collect::<Result<Vec<_>, _>>()?;
     write(&folder.join("glossary.html"), glossary::page(&documents))?;
+    write(&folder.join("tooltips.js"), tooltips::script())?;
     motion::write_all(folder)?;
     out.line(format!("{} scenarios", documents.len()))?;
     Ok(Exit::Success)

@@ -7,7 +7,7 @@ use crate::model::names::Vocabulary;
 pub struct Term {
     /// The singular form. A qualifier in parentheses distinguishes the meanings of one word.
     pub name: &'static str,
-    /// In the site's wasm, that of a term is empty, because the page downloads it.
+    /// In the site's wasm, that of a term is empty and that of a metric is a key, because the page downloads them.
     pub definition: &'static str,
 }
 
@@ -17,6 +17,11 @@ impl Term {
     /// Returns all terms in alphabetical order.
     pub fn all() -> &'static [Term] {
         TERMS
+    }
+
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn metrics() -> &'static [Term] {
+        METRICS
     }
 
     /// Finds a term by its name or its regular plural, ignoring letter case.

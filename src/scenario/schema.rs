@@ -465,7 +465,7 @@ macro_rules! schema {
     (@parts $($field:ident [$($help:literal),*] $type:ty [$($silent:ident)?] [$($usual:expr)?],)*) => {{
         const PARTS: &[$crate::scenario::schema::FieldSpec] = &[$($crate::scenario::schema::FieldSpec {
             name: stringify!($field),
-            help: concat!($($help),*),
+            help: $crate::tooltip!(concat!($($help),*)),
             need: $crate::scenario::schema::schema!(@need $(= $usual)? $($silent)?),
             shape: <$type as $crate::scenario::schema::Schema>::shape,
             usual: $crate::scenario::schema::schema!(@usual $type $(, $usual)?),

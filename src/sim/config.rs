@@ -101,7 +101,7 @@ impl Shares {
 pub struct Field {
     /// Its name in documents.
     pub name: &'static str,
-    /// A one-sentence description.
+    /// A one-sentence description. The site's wasm has its key instead.
     pub help: &'static str,
     /// The unit. Empty for durations, which carry their own, and for unitless values.
     pub unit: &'static str,
@@ -486,7 +486,7 @@ macro_rules! config {
     (@field $type:ty, $field:ident, [$($help:literal),+], $default:expr $(, $min:expr, $max:expr $(, $unit:literal)?)?) => {
         $crate::sim::Field {
             name: stringify!($field),
-            help: concat!($($help),+),
+            help: $crate::tooltip!(concat!($($help),+)),
             unit: concat!($($($unit)?)?),
             choices: <$type as $crate::sim::FieldType>::CHOICES,
             kind: || $crate::config!(@kind $type $(, $min, $max)?),

@@ -33,6 +33,7 @@ mod sort;
 mod sorted_map;
 mod text;
 mod time;
+mod tooltip;
 pub(crate) mod varint;
 pub(crate) mod work;
 mod world;
@@ -71,6 +72,9 @@ pub(crate) use sort::CompactSort;
 pub use sorted_map::SortedMap;
 pub(crate) use text::{excerpt, printable, sanitize, truncate};
 pub use time::{MAX_DURATION, Micros, Time, format_time};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use tooltip::TOOLTIP_KEY_PREFIX;
+pub use tooltip::tooltip_key;
 pub use world::{
     HaltReason, InFlightMessage, MAX_EVENTS_PER_MICROSECOND, MAX_IN_FLIGHT, MAX_LINKS_PER_NODE, MAX_NODES, NodeNames,
     World,

@@ -105,6 +105,14 @@ window.faultlineConvertToml = (text) => requireScript("toml.js", () => window.fa
 window.faultlineDefinition = (name) => window.faultlineDefinitions?.[name];
 window.faultlineLoadDefinitions = () => loadScript("definitions.js", () => window.faultlineDefinitions, "low");
 
+// For src/ui/hooks/tooltips.rs. The promise tells whether the texts are new.
+window.faultlineTooltip = (key) => window.faultlineTooltips?.[key];
+window.faultlineLoadTooltips = async () => {
+  if (window.faultlineTooltips) return false;
+  await loadScript("tooltips.js", () => window.faultlineTooltips, "low");
+  return true;
+};
+
 // For the scenario files, and for src/ui/scenarios.rs.
 window.faultlineAddScenario = (name, json) => void scenarios.set(name, json);
 window.faultlineScenario = (name) => scenarios.get(name);

@@ -45,7 +45,7 @@
       if (cache.size >= MAX_CACHED) cache.clear();
       const bare = text.trim();
       const found = texts.get(bare) ?? ended(bare) ?? shortened(bare) ?? listed(bare);
-      cache.set(text, found && text.replace(bare, () => found));
+      cache.set(text, texts.get(text) ?? (found && text.replace(bare, () => found)));
     }
     return cache.get(text);
   };

@@ -107,6 +107,20 @@ test("a link's tools are below it, clear of its tooltip", async (t) => {
   assert((await tools.boundingBox()).y > middle);
 });
 
+test("a result is in Chinese, down to its buttons", async (t) => {
+  const page = await open(t, "?lang=zh-Hans#1~cache.step~3.end");
+  await page.locator("button.answer").first().click();
+  await page.locator("button.act").click();
+  await page.locator("#skip-ahead").click();
+  await finished(page);
+  assert.doesNotMatch(await page.locator(".lesson").innerText(), /[a-z]{3}/i);
+});
+
+test("a setting's description is downloaded for its tooltip", async (t) => {
+  const page = await open(t, "#1~balancing.step~5.end");
+  await page.locator('.dials .term[aria-description*="eject" i]').first().waitFor();
+});
+
 test("a link is cut by keyboard", async (t) => {
   const page = await open(t, "#1~two-phase-commit.step~6.end");
   await button(page, "Cut: Coordinator – bank-2").press("Enter");

@@ -59,7 +59,7 @@ test("the pictures have the room that `faultline lesson` checks them in", async 
     await settled(page);
     const [canvas, panel] = [await page.locator(".stage").boundingBox(), await page.locator(".evidence-panel").boundingBox()];
     const room = [canvas.width, panel.y + panel.height - canvas.y];
-    assert(room.every((length, axis) => Math.abs(length - expected[axis]) <= 8), `${room} instead of ${expected}`);
+    assert(room.every((length, axis) => length >= expected[axis] && length < expected[axis] + 16), `${room} instead of ${expected}`);
   }
 });
 

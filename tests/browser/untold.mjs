@@ -26,7 +26,7 @@ const NAMES = [
   /\b[A-Z]?[a-z]+([A-Z][a-z]+)+\b/g, // AppendEntries, commitIndex
   /\b[0-9a-f]*\d[0-9a-f]*\b|\b[\d.]+(ms|us|s|min|kB)?\b|\bt\d+\b|\bp\d\d\b/g, // 4f24, 500ms, t3, p99
   /\b(balancer|supervisor|people|address|faultline|fault|line|raft|lamport|paxos|swim|pbft|saga|perfetto|opentelemetry|shiviz|mermaid|markdown|json|lines|csv|svg|png|gif|webm|html|toml|hugo|jekyll|include|mdx|qr|base64url|deflate)\b/gi,
-  /\b(CAP|DNS|MMO|CRDT|2PC|NTP|Dynamo|Gossip|Kafka|Slack|etcd|Consul|CockroachDB|Escape)\b/g,
+  /\b(CAP|DNS|MMO|CRDT|2PC|NTP|Dynamo|Gossip|Kafka|Slack|etcd|Consul|CockroachDB|Escape|Ana|Bo)\b/g,
   /\b(Amazon|DynamoDB|EBS|AWS|Facebook|Medium|Substack|README|PowerPoint|Keynote|Google|Slides|MP4|API|ID|EWMA|Erlang|Prepare|Accept|Multi|Chandy)\b/g,
   /\b(put|get|cas) k\d+|\b(gateways|history|info|local)\b/g, // operations, and the names of groups and values
   /\b(ms|us|min|ppm|ml|mg|dB|kB|MB|fsync|Esc|End|Tab|Shift|Enter|Ctrl|PgUp|PgDn|English|half|Ping|Pong|Hello|Send|Deliver|Fetch|History|Read|Write|Append|Done|TCP)\b/g,

@@ -11,11 +11,11 @@ use crate::scene::{self, DisplayList, Theme, View, footer_height};
 /// It is larger than a card, so that nodes have room for their contents.
 const SIZE: (f32, f32) = (320.0, 200.0);
 const FRAME_SECONDS: f64 = 0.05;
-/// The frames that are searched for a label, and those that it then travels.
+/// The frames that are searched for a label, and then for its end.
 const MAX_FRAMES: usize = 400;
-const TRAVEL_FRAMES: usize = 8;
 
-/// Draws the lesson's first step with cards, while its first followed message is in flight.
+/// Draws the lesson's first step with cards, once its first followed message has arrived. At this size, the
+/// message's label would cover the names.
 pub fn of_lesson(player: &Player, theme: Theme) -> Option<String> {
     let is_table = |widget: &Widget| matches!(widget, Widget::Grid(_) | Widget::Lanes(_) | Widget::Bars(_));
     player.state_view().first().filter(|panel| is_table(&panel.widget))?;
@@ -32,7 +32,7 @@ pub fn of_lesson(player: &Player, theme: Theme) -> Option<String> {
         !list.tags.is_empty()
     };
     (0..MAX_FRAMES).find(|_| play(&mut list))?;
-    (0..TRAVEL_FRAMES).for_each(|_| _ = play(&mut list));
+    (0..MAX_FRAMES).find(|_| !play(&mut list))?;
     for layer in [&mut list.ground, &mut list.live, &mut list.over] {
         layer.texts.retain(|text| !text.text.contains('…'));
     }

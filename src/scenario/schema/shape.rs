@@ -33,7 +33,7 @@ pub enum Shape {
 #[derive(Clone, Copy)]
 pub struct FieldSpec {
     pub name: &'static str,
-    /// The description shown to users.
+    /// The description shown to users. For a field, the site's wasm has its key instead.
     pub help: &'static str,
     /// Whether it may be omitted.
     pub need: Presence,

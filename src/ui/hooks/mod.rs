@@ -15,6 +15,7 @@ mod session;
 mod shortcuts;
 mod stage;
 mod stage_pointer;
+mod tooltips;
 mod view_input;
 mod workspace;
 
@@ -35,5 +36,6 @@ pub use session::{
 pub use shortcuts::use_shortcuts;
 pub use stage::{TOOLS, Tool, use_stage};
 pub use stage_pointer::use_stage_pointer;
+pub use tooltips::{tooltip_text, use_tooltips};
 pub use view_input::use_view_input;
 pub use workspace::WorkspaceProvider;

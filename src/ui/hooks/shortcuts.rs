@@ -102,7 +102,8 @@ impl Shortcuts {
             return key.starts_with("Arrow") || matches!(key, "Home" | "End");
         }
         // The nodes' hidden buttons stand in for the canvas.
-        let is_button = dom::target_matches(event, ACTIVATABLE) && !dom::target_matches(event, ".stage .unseen");
+        let is_node = dom::target_matches(event, ".stage .unseen > :not(.link-tool)");
+        let is_button = dom::target_matches(event, ACTIVATABLE) && !is_node;
         let was_clicked = *self.clicked.borrow() == event.target_dyn_into();
         dom::target_matches(event, TAKES_ALL_KEYS) || is_button && (key == "Enter" || key == " " && !was_clicked)
     }

@@ -6,7 +6,7 @@ use crate::player::{ChartLine, ChartModel};
 use crate::scenario::Term;
 use crate::sim::fixed;
 use crate::ui::components::widgets::Defined;
-use crate::ui::hooks::use_language;
+use crate::ui::hooks::{tooltip_text, use_language, use_tooltips};
 
 /// The plot area in SVG units.
 const WIDTH: f64 = 280.0;
@@ -21,9 +21,11 @@ pub struct ChartProps {
 #[component]
 pub fn Chart(ChartProps { model }: &ChartProps) -> Html {
     let lang = use_language();
+    use_tooltips();
     let ChartModel { title, unit, lines, span: (start, end), top, faults, metrics, pinned } = model;
-    let define =
-        |term: &&Term| tr!("{}: {}", lang.translate(term.name.trim_end_matches('*')), lang.translate(term.definition));
+    let define = |term: &&Term| {
+        tr!("{}: {}", lang.translate(term.name.trim_end_matches('*')), lang.translate(&tooltip_text(term.definition)))
+    };
     let definition = metrics.iter().map(define).collect::<Vec<_>>().join("\n");
     let x = |time: f64| fixed((time - start) / (end - start) * WIDTH, 1);
     let y = |value: f64| fixed(HEIGHT - (value / top).clamp(0.0, 1.0) * HEIGHT, 1);

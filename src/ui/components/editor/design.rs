@@ -6,7 +6,7 @@ use crate::editor::{EditCommand, LinkForm, Page};
 use crate::player::{Action, timed_faults};
 use crate::scene::Target;
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{use_edit, use_editor_session, use_language, use_selector};
+use crate::ui::hooks::{use_edit, use_editor_session, use_language, use_selector, use_tooltips};
 
 use super::controls::{IconButton, TextField, fault_buttons, send};
 use super::diagram::ImportGuesses;
@@ -53,6 +53,7 @@ pub fn DesignPage() -> Html {
 
 #[component]
 fn SelectionForm() -> Html {
+    use_tooltips();
     // The buttons for faults and arrows refer to nodes, which an autoscaler adds and removes.
     use_selector(|player| player.timeline().run().world.nodes().count());
     let lang = use_language();

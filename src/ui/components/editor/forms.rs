@@ -8,7 +8,7 @@ use crate::editor::{Control, EditCommand, Page, RunNames, SECTIONS, SectionItem}
 use crate::player::{Action, Player};
 use crate::scene::Target;
 use crate::ui::components::widgets::{Button, kind_classes};
-use crate::ui::hooks::{Overlay, use_edit, use_editor_session, use_language, use_overlay, use_selector};
+use crate::ui::hooks::{Overlay, use_edit, use_editor_session, use_language, use_overlay, use_selector, use_tooltips};
 use crate::ui::i18n::Language;
 use crate::ui::session::Session;
 
@@ -64,6 +64,7 @@ fn FormSection(FormSectionProps { index, run_names: known }: &FormSectionProps) 
     let lang = use_language();
     let edit = use_edit();
     let action_count = use_selector(Player::user_action_count);
+    use_tooltips();
     let session = use_editor_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };

@@ -6,6 +6,7 @@ use crate::editor::{Control, EditCommand, FormRow};
 use crate::player::field_model;
 use crate::sim::Value;
 use crate::ui::components::widgets::{Button, Field, Select, SelectOption};
+use crate::ui::hooks::tooltip_text;
 use crate::ui::i18n::Language;
 
 use super::controls::{IconButton, TextField, send};
@@ -155,7 +156,7 @@ impl RowRenderer<'_> {
 
     fn labeled(self, row: &FormRow, control: Html) -> Html {
         html! {
-            <label class="row" title={self.lang.attr(&row.help)}>
+            <label class="row" title={self.lang.attr(&tooltip_text(&row.help))}>
                 <span class={if row.name.is_empty() { "unseen" } else { "name" }}>
                     { self.lang.text(accessible_name(row)) }
                 </span>
@@ -170,7 +171,7 @@ impl RowRenderer<'_> {
                 {class}
                 role="group"
                 aria-label={self.lang.attr(accessible_name(row))}
-                title={self.lang.attr(&row.help)}
+                title={self.lang.attr(&tooltip_text(&row.help))}
             >
                 if !row.name.is_empty() { <p class="name">{ self.lang.text(&row.name) }</p> }
                 { controls }

@@ -62,7 +62,11 @@ fn link_buttons(session: &Session) -> Html {
         for entry in guide_tools(&player, target) {
             let (tool, a, b) = (&entry.label, world.name(from), world.name(to));
             buttons.push(html! {
-                <button onclick={session.callback(entry.action_or_notice())} onfocus={session.callback(Action::Select(Some(target)))}>
+                <button
+                    class="link-tool"
+                    onclick={session.callback(entry.action_or_notice())}
+                    onfocus={session.callback(Action::Select(Some(target)))}
+                >
                     { tr!("{tool}: {a} – {b}") }
                 </button>
             });

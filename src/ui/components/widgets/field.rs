@@ -6,7 +6,7 @@ use yew::prelude::*;
 use crate::model::names::choice_name;
 use crate::player::{Action, FieldModel, ParameterModel, Slider};
 use crate::sim::{FieldKind, Micros, PlainNumber, Value};
-use crate::ui::hooks::{use_language, use_session_handle};
+use crate::ui::hooks::{tooltip_text, use_language, use_session_handle, use_tooltips};
 
 use super::prose::Defined;
 use super::select::{Select, SelectOption};
@@ -31,6 +31,7 @@ pub struct FieldProps {
 #[component]
 pub fn Field(FieldProps { model, title, onchange, range, path }: &FieldProps) -> Html {
     let lang = use_language();
+    use_tooltips();
     let formatted = format_value(&model.value, model.unit);
     let control = match (model.kind, &model.value) {
         (FieldKind::Flag, &Value::Flag(checked)) => html! {
@@ -51,7 +52,7 @@ pub fn Field(FieldProps { model, title, onchange, range, path }: &FieldProps) ->
 
     html! {
         <label class="field" data-at={path}>
-            <span class="name"><Defined definition={lang.attr(&model.help)} tabbable=false>{ lang.text(title) }</Defined></span>
+            <span class="name"><Defined definition={lang.attr(&tooltip_text(&model.help))} tabbable=false>{ lang.text(title) }</Defined></span>
             { control }
             <span class="now">if !formatted.is_empty() { { lang.text(&formatted) } }</span>
             if let Some(help) = model.choice_help() { <small aria-hidden="true">{ lang.text(help) }</small> }
