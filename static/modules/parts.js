@@ -105,7 +105,7 @@ window.faultlineConvertToml = (text) => requireScript("toml.js", () => window.fa
 window.faultlineDefinition = (name) => window.faultlineDefinitions?.[name];
 window.faultlineLoadDefinitions = () => loadScript("definitions.js", () => window.faultlineDefinitions, "low");
 
-// For src/ui/hooks/tooltips.rs. The promise tells whether the texts are new.
+// For src/ui/hooks/tooltips.rs. It resolves to whether the texts are new.
 window.faultlineTooltip = (key) => window.faultlineTooltips?.[key];
 window.faultlineLoadTooltips = async () => {
   if (window.faultlineTooltips) return false;
