@@ -118,7 +118,7 @@ test("a result is in Chinese, down to its buttons", async (t) => {
 
 test("a setting's description is downloaded for its tooltip", async (t) => {
   const page = await open(t, "#1~balancing.step~5.end");
-  await page.locator('.dials .term[aria-description*="eject" i]').first().waitFor();
+  await page.locator('.dials .term[aria-description*="circuit breaker"]').first().waitFor();
 });
 
 test("a link is cut by keyboard", async (t) => {
