@@ -24,7 +24,7 @@ fn open_lesson(document: &Document) -> Player {
 /// and the pictures on a laptop and a phone.
 #[test]
 fn every_lesson_passes_the_authors_check() {
-    let with_pictures: Vec<&str> = sample(builtins(), 1, 4).collect();
+    let with_pictures: Vec<&str> = sample(builtins(), 1, 8).collect();
     let check = |name: &str| {
         let file = format!("static/scenarios/{name}.toml");
         let [runs, blind] = quick_or_long(["1", "0"], ["12", "40"]);
