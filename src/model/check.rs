@@ -92,6 +92,10 @@ pub trait Check {
     fn omission(&self) -> Option<&'static str> {
         None
     }
+    /// Returns whether a test may end this run early, because its workload is over.
+    fn ends_test(&self) -> bool {
+        false
+    }
     /// Returns whether the check searches the history at intervals. It then detects a violation at an unrelated record,
     /// and only the evidence locates it.
     fn is_periodic(&self) -> bool {

@@ -115,6 +115,13 @@ pub fn builtins_by_category() -> impl Iterator<Item = (&'static str, &'static st
     catalog().categories.iter().flat_map(|(category, names)| names.iter().map(|name| (*category, *name)))
 }
 
+impl Document {
+    /// Returns whether this is an earlier revision of a built-in document. Such an exercise is graded as it was released.
+    pub(crate) fn is_superseded(&self) -> bool {
+        find_entry(&self.name).is_some_and(|entry| entry.earlier.contains(&self.revision))
+    }
+}
+
 /// Returns the title of a built-in scenario, or an empty string for an unknown name.
 pub fn title(name: &str) -> &'static str {
     find_entry(name).map_or("", |entry| entry.title)

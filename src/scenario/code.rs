@@ -56,6 +56,10 @@ crate::choice! {
         Delay = "delay",
         /// Some seeds have a lower or a higher request rate. Only with `aims`.
         Load = "load",
+        /// On 3 nodes, some seeds let a leader return after its log was cut, with cuts, crashes, pauses and held messages. Only with `aims`.
+        Comeback = "comeback",
+        /// On 3 nodes, some seeds crash a leader whose disk is slow. Only with `aims`.
+        SlowDisk = "slow-disk",
     }
 }
 

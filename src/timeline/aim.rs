@@ -5,6 +5,7 @@
 //! everything from the pattern of the traffic. The faults are ordinary actions, so a link replays them without this code.
 
 mod plan;
+mod script;
 mod signals;
 
 use crate::model::{Record, World};
@@ -14,6 +15,7 @@ use crate::sim::{Micros, NodeId, RngPurpose, RngStream, Time};
 use super::shrink::Fault;
 use plan::Plan;
 pub(super) use plan::Scope;
+use script::Script;
 use signals::{Signal, Watcher};
 
 /// The random streams before this one belong to the faults at random times.
@@ -31,12 +33,23 @@ pub(super) enum Tactic {
     Hold,
     /// Crashes the other nodes when a message overtakes its sender's disk write, and keeps the receiver from repairing them.
     PowerCut,
+    /// Lets a leader return after its log was cut, to replies and state from its earlier term.
+    Comeback,
+    /// Crashes a leader whose disk is slower than a round trip.
+    SlowDisk,
 }
 
 /// The tactics of consecutive seeds. `None` stands for faults at random times.
 const ROTATION: [Option<Tactic>; 8] = {
     use Tactic::{Bounce, Depose, Hold, PowerCut};
     [Some(Depose), None, Some(Depose), Some(Bounce), Some(PowerCut), Some(Depose), Some(Hold), Some(Bounce)]
+};
+
+/// Where a nemesis allows the scripted tactics, this many seeds follow the rotation, and then these have a turn.
+const ROTATING_SEEDS: u64 = 57;
+const SCRIPTED: [Tactic; 12] = {
+    use Tactic::{Comeback as C, SlowDisk as D};
+    [C, C, D, C, C, C, C, D, C, C, C, C]
 };
 
 impl Tactic {
@@ -47,7 +60,13 @@ impl Tactic {
             Tactic::Bounce => scope.allows(NemesisFault::Kill),
             Tactic::Hold => scope.allows(NemesisFault::Hold),
             Tactic::PowerCut => scope.allows(NemesisFault::Kill) && scope.max_concurrent >= scope.nodes.len(),
+            Tactic::Comeback => scope.allows(NemesisFault::Comeback) && scope.nodes.len() == 3,
+            Tactic::SlowDisk => scope.allows(NemesisFault::SlowDisk) && scope.nodes.len() == 3,
         };
+        let turn = (position % (ROTATING_SEEDS + SCRIPTED.len() as u64)).checked_sub(ROTATING_SEEDS);
+        if let Some(tactic) = turn.map(|turn| SCRIPTED[turn as usize]).filter(is_possible) {
+            return Some(tactic);
+        }
         let first = (position % ROTATION.len() as u64) as usize;
         ROTATION[first].filter(|_| scope.nodes.len() > 1)?;
         ROTATION.into_iter().cycle().skip(first).take(ROTATION.len()).flatten().find(is_possible)
@@ -72,6 +91,8 @@ pub(super) struct Aimer {
     ready_at: Time,
     /// A new leader, and the deliveries that it may still get before it is isolated.
     doomed: Option<(NodeId, u64)>,
+    /// It replaces the reactions to single signals.
+    script: Option<Script>,
 }
 
 impl Aimer {
@@ -86,8 +107,14 @@ impl Aimer {
             (Tactic::PowerCut, _) | (_, 0) => 0.5,
             _ => QUIET_LOAD,
         };
-        plan.scale_load(load, Micros(plan.scope.until.0), world);
-        plan.vary_delays(swarm.below(6), world);
+        let next_upset_at = Time::ZERO + pace.scaled(1_200);
+        let script = matches!(tactic, Tactic::Comeback | Tactic::SlowDisk).then(|| Script::new(tactic, next_upset_at));
+        if script.is_some() {
+            plan.change_load(|rate| (0.0, rate), Micros(plan.scope.until.0), world);
+        } else {
+            plan.scale_load(load, Micros(plan.scope.until.0), world);
+            plan.vary_delays(swarm.below(6), world);
+        }
         Aimer {
             tactic,
             burst: if load == QUIET_LOAD { (1 + swarm.below(3)) as f64 * 20.0 } else { 1.0 },
@@ -95,10 +122,11 @@ impl Aimer {
             rng: RngStream::new(seed, RngPurpose::Plan(FIRST_STREAM + 1 + attempt)),
             watcher: Watcher::new(nodes, pace.scaled(300)),
             plan,
-            next_upset_at: Time::ZERO + pace.scaled(1_200),
+            next_upset_at,
             new_leaders: 0,
             ready_at: Time::ZERO,
             doomed: None,
+            script,
         }
     }
 
@@ -111,6 +139,14 @@ impl Aimer {
         let count = self.plan.faults.len();
         if !self.plan.advance_to(world.now()) {
             return false;
+        }
+        if let Some(script) = &mut self.script {
+            for record in records {
+                if let Some(Signal::NewLeader(node)) = self.watcher.observe(record, world) {
+                    script.on_new_leader(node, record.at);
+                }
+            }
+            return script.advance(self.watcher.leader(), &mut self.plan, &mut self.rng, world);
         }
         for record in records {
             let Some(signal) = self.watcher.observe(record, world) else { continue };
@@ -184,6 +220,7 @@ impl Aimer {
                 self.plan.pause(leader, length, world);
             }
             Tactic::PowerCut => self.cut_power(None, world),
+            Tactic::Comeback | Tactic::SlowDisk => {}
         }
     }
 

@@ -35,6 +35,7 @@ const MAX_RETRIES: u32 = 40;
 const MAX_PACE: Micros = Micros::secs(3);
 const MIN_PACE: Micros = Micros::ms(100);
 const PACES_PER_RUN: u64 = 20;
+const CHECKPOINT_INTERVAL: Micros = Micros::secs(1);
 
 enum FaultSource {
     /// Crashes, isolation and pauses, in addition to the scheduled events.
@@ -59,6 +60,10 @@ pub struct FaultSearch {
     /// The seed of the first inconclusive run, and the reason.
     pub(super) first_inconclusive: Option<(u64, String)>,
     untriggered: UntriggeredChecks,
+    /// The sentences on the checks that have had nothing to examine in any finished run.
+    pub(super) omissions: UntriggeredChecks,
+    /// The next time at which the run in progress may end early.
+    checkpoint: Time,
     /// The run in progress, and its faults.
     timeline: Timeline,
     faults: Vec<Fault>,
@@ -204,6 +209,8 @@ impl FaultSearch {
             inconclusive_runs: 0,
             first_inconclusive: None,
             untriggered: UntriggeredChecks::default(),
+            omissions: UntriggeredChecks::default(),
+            checkpoint: Time::ZERO,
             timeline,
             faults: Vec::new(),
             aimer: None,
@@ -278,6 +285,7 @@ impl FaultSearch {
                     .get_or_insert((self.timeline.seed(), run.why_inconclusive().unwrap_or_default()));
             }
             self.untriggered.add_run(&run.untriggered_checks());
+            self.omissions.add_run(&run.omissions().map(describe_omission).collect::<Vec<_>>());
         }
         let is_wanted = |found: &&Violation| {
             wanted.is_none_or(|wanted| wanted.check == found.check && (!uses_nemesis || wanted.kind == found.kind))
@@ -289,8 +297,22 @@ impl FaultSearch {
         self.finished
     }
 
-    /// Advances the run in progress by at most `steps` steps. Returns whether it has reached `until`.
+    /// Advances the run in progress by at most `steps` steps. Returns whether it has reached `until`, or ended early.
     fn advance_run(&mut self, until: Time, steps: u64) -> bool {
+        if self.document.code.is_none() {
+            return self.advance_run_to(until, steps);
+        }
+        // A run ends early only at a checkpoint, so its end does not depend on how the work is divided.
+        if !self.advance_run_to(until.min(self.checkpoint), steps) {
+            return false;
+        }
+        let run = self.timeline.run();
+        let has_ended = self.checkpoint >= until || run.world.halted().is_some() || run.ends_test();
+        self.checkpoint = self.checkpoint + CHECKPOINT_INTERVAL;
+        has_ended
+    }
+
+    fn advance_run_to(&mut self, until: Time, steps: u64) -> bool {
         if self.aimer.is_none() {
             return self.timeline.advance(until, steps);
         }
@@ -360,7 +382,7 @@ impl FaultSearch {
     }
 
     fn start_run(&mut self, faults: Vec<Fault>) {
-        self.aimer = None;
+        (self.aimer, self.checkpoint) = (None, Time::ZERO + CHECKPOINT_INTERVAL);
         match Timeline::from_moment(self.document.clone(), &self.moment(self.seed(), &faults)) {
             Ok(timeline) => (self.timeline, self.faults) = (timeline.forward_only(), faults),
             // Not expected: the same document and settings have loaded before.
@@ -493,8 +515,11 @@ impl FaultSearch {
 
     /// Returns the inputs of the run in progress with all its faults, for which an aimed run is executed.
     pub(crate) fn planned_run(mut self) -> Moment {
-        while self.aimer.is_some() && !self.advance_run(self.until, Self::BATCH) {}
-        self.current_run()
+        if self.aimer.is_none() {
+            return self.current_run();
+        }
+        while !self.advance_run(self.until, Self::BATCH) {}
+        Moment { cursor: Cursor { at: self.timeline.now(), steps: None }, ..self.current_run() }
     }
 
     /// Returns the inputs of the run in progress so far, with the cursor at its end.
@@ -539,6 +564,11 @@ impl FaultSearch {
         }
         self.counterexample()
     }
+}
+
+/// Describes an item of [`Run::omissions`](crate::scenario::Run::omissions).
+pub(crate) fn describe_omission((name, reason): (&str, &str)) -> String {
+    tr!("{name} was not checked, because {reason}.")
 }
 
 /// Returns whether an action edits the system, as opposed to injecting a fault.

@@ -27,6 +27,8 @@ pub use branches::{Branch, BranchId, MAX_BRANCHES};
 pub use breakpoints::{BreakCondition, MAX_BREAKPOINTS};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use fault_search::UntriggeredChecks;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use fault_search::describe_omission;
 pub use fault_search::{Counterexample, FaultSearch, MAX_RUNS};
 pub use highlights::{Highlights, MAX_HIGHLIGHTS};
 pub(crate) use lesson::{ScriptRunner, StepStart};

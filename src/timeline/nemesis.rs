@@ -142,17 +142,21 @@ pub(super) fn describe_fault(start: &TimedAction, actions: &[TimedAction], group
         }
         SimAction::Cut { between, one_way } => {
             let repair = SimAction::Heal { between: between.clone(), one_way: *one_way };
-            (tr!("messages from {} lost", between.0), repair)
+            let node = &between.0;
+            let is_isolated = !one_way && between.1 == group;
+            (if is_isolated { tr!("{node} isolated") } else { tr!("messages from {node} lost") }, repair)
         }
         SimAction::Hold { between, one_way } => {
             let (a, b) = between;
             let fault = match (b == group, one_way) {
-                (false, _) => tr!("messages between {a} and {b} held"),
+                (false, true) => tr!("messages from {a} to {b} held"),
+                (false, false) => tr!("messages between {a} and {b} held"),
                 (true, false) => tr!("messages to and from {a} held"),
                 (true, true) => tr!("messages from {a} held"),
             };
             (fault, SimAction::Release { between: between.clone(), one_way: *one_way })
         }
+        SimAction::Disk { node, .. } => return tr!("a slow disk on {node} at {} s", PlainNumber(start.at.seconds())),
         SimAction::Link { delay: Some(_), .. } => return tr!("faster links"),
         SimAction::Link { .. } => return tr!("many reordered messages"),
         SimAction::Set { value: Value::Number(rate), .. } => {

@@ -23,6 +23,8 @@ pub(crate) enum SeedOutcome {
 /// A check in progress. Each seed runs for the scenario's length, with the nemesis in place of the scheduled events.
 pub(crate) struct SeedCheck {
     search: FaultSearch,
+    first_seed: u64,
+    needs_every_check: bool,
     outcome: Option<SeedOutcome>,
 }
 
@@ -35,8 +37,9 @@ impl SeedCheck {
         first_seed: u64,
         seeds: u32,
     ) -> Result<SeedCheck, Problem> {
+        let needs_every_check = !document.is_superseded();
         let start = Moment { document, seed: first_seed, settings, acts: Vec::new(), cursor: Default::default() };
-        Ok(SeedCheck { search: FaultSearch::over_seeds(&start, seeds)?, outcome: None })
+        Ok(SeedCheck { search: FaultSearch::over_seeds(&start, seeds)?, first_seed, needs_every_check, outcome: None })
     }
 
     /// Continues for at most `steps` steps. The outcome does not depend on how the work is divided.
@@ -45,7 +48,12 @@ impl SeedCheck {
             self.outcome = Some(match (self.search.counterexample(), self.search.first_inconclusive.take()) {
                 (Some(failure), _) => SeedOutcome::Failed(failure),
                 (None, Some((seed, reason))) => SeedOutcome::Inconclusive { seed, reason },
-                (None, None) => SeedOutcome::Passed,
+                (None, None) => match self.search.omissions.names() {
+                    [reason, ..] if self.needs_every_check => {
+                        SeedOutcome::Inconclusive { seed: self.first_seed, reason: reason.clone() }
+                    }
+                    _ => SeedOutcome::Passed,
+                },
             });
         }
     }

@@ -160,9 +160,11 @@ fn starter_code_fails_early_in_the_first_run_which_keeps_its_digest() {
         assert_eq!(kind, Some(mistakes(&name).starter), "{name}");
         lines.push(format!("{name} {:016x}\n", run.digest()));
     }
-    for name in ["write-log", "write-raft", "write-transactions"] {
-        let released = link::read(&format!("1~{name}.r~1.end")).unwrap().moment.document;
-        lines.push(format!("{name}-1 {:016x}\n", run_starter(Document::clone(&released)).digest()));
+    for (name, document) in exercises() {
+        for revision in 1..document.revision {
+            let released = link::read(&format!("1~{name}.r~{revision}.end")).unwrap().moment.document;
+            lines.push(format!("{name}-{revision} {:016x}\n", run_starter(Document::clone(&released)).digest()));
+        }
     }
     lines.sort();
     assert_eq!(lines.concat(), read("tests/golden/exercises.txt"));

@@ -194,11 +194,11 @@ fn the_answer_is_found_among_other_text_and_links() {
     assert_grades(&project, "lab.toml --step 2", &[&passing[..], &[("e.txt", "invalid", "found 2")]].concat());
 }
 
-fn zip(files: &[(&str, &str)]) -> Vec<u8> {
+fn zip(files: &[(&str, impl AsRef<[u8]>)]) -> Vec<u8> {
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
     for (name, text) in files {
         archive.start_file(*name, zip::write::SimpleFileOptions::default()).unwrap();
-        archive.write_all(text.as_bytes()).unwrap();
+        archive.write_all(text.as_ref()).unwrap();
     }
     archive.finish().unwrap().into_inner()
 }
@@ -339,6 +339,76 @@ fn no_student_is_lost_or_misread() {
     let marks = assert_grades(&project, "write-echo --runs 1", &[("a.zip", "passed", ""), ("b.js.txt", "passed", "")]);
     assert_eq!(marks[1]["submission"], "b");
     assert_eq!(grade(&project, "write-echo --runs 1 ana/main.js")[0]["submission"], "ana");
+}
+
+#[test]
+fn every_row_is_graded_or_listed_as_skipped() {
+    let read = |roster: String| {
+        let grades = lab().with("class.csv", roster).run("grade lab.toml --step 2 class.csv --json").json();
+        let column = |list: &str, key: &str| {
+            grades[list].as_array().unwrap().iter().map(|row| row[key].clone()).collect::<Value>()
+        };
+        json!([column("submissions", "submission"), column("skipped", "what")])
+    };
+    assert_eq!(read(format!("Ana,\nCy,sent the link by email\nBo,{FIX}")), json!([["Ana", "Cy", "Bo"], []]));
+    assert_eq!(
+        read(format!("Lab 3,,\nName,Email,Link (do not shorten)\nBo,bo@x.org,{FIX}")),
+        json!([["Bo"], ["line 1 (Lab 3)", "line 2 (Name, Email, Link (do not shorten))"]])
+    );
+    assert_eq!(read(format!("姓名,邮箱,链接\nBo,bo@x.org,{FIX}")), json!([["Bo"], ["line 1 (姓名, 邮箱, 链接)"]]));
+}
+
+#[test]
+fn a_download_from_moodle_is_graded_as_a_folder_as_its_entries_and_as_an_archive() {
+    let files = [
+        ("Ana Lee_11_assignsubmission_file/lab.zip", zip(&[("main.js", ECHO)])),
+        ("Ana Lee_11_assignsubmission_file/report.pdf", b"%PDF".to_vec()),
+        ("Ben_12_assignsubmission_file/src/echo.js", ECHO.into()),
+        ("Ben_12_assignsubmission_file/test/echo.js", b"throw 1".to_vec()),
+        ("Chen_13_assignsubmission_file_main.js", ECHO.into()),
+        ("Chen_13_assignsubmission_onlinetext/onlinetext.html", b"<p>Sorry, late</p>".to_vec()),
+        ("Chen_14_assignsubmission_file/main.js", WRONG_ECHO.into()),
+    ];
+    let mut project = lab().with("class.zip", zip(&files));
+    for (name, content) in &files {
+        project = project.with(&format!("class/{name}"), content);
+    }
+    for argument in ["class", "class/*", "class.zip"] {
+        let marks = grade(&project, &format!("write-echo --runs 1 {argument} --lms-csv moodle.csv --csv grades.csv"));
+        let expected = [
+            ("Ana", "passed", "report.pdf, which"),
+            ("Ben", "passed", "test/echo.js, which"),
+            ("Chen", "passed", "onlinetext.html, which"),
+            ("Chen", "failed", r#""id":"14""#),
+        ];
+        assert_marks(&marks, &expected);
+        let worksheet = project.read("moodle.csv");
+        assert!(worksheet.starts_with(r#""Identifier","Full name","Grade","#), "{worksheet}");
+        assert!(worksheet.contains(r#""Participant 11","Ana Lee",1,1,"#), "{worksheet}");
+        assert!(project.read("grades.csv").contains("\"replay\",\"id\"\r\n"));
+    }
+}
+
+#[test]
+fn a_download_from_canvas_is_sorted_by_student() {
+    let files = [
+        ("leeana_LATE_4_91_main-1.js", "require('./lib.js')"),
+        ("leeana_LATE_4_92_lib-1.js", ECHO),
+        ("ngbo_5_93_main.js", "require('./part-1')"),
+        ("ngbo_5_94_part-1.js", ECHO),
+        ("wucy_6_text.html", "<p>I was ill</p>"),
+    ];
+    let project = lab().with("class.zip", zip(&files)).with("hw_3_101_ana.js", ECHO).with("hw_3_102_bo.js", ECHO);
+    let marks = grade(&project, "write-echo --runs 1 class.zip --lms-csv canvas.csv");
+    assert_marks(
+        &marks,
+        &[("leeana", "passed", "class.zip"), ("ngbo", "passed", ""), ("wucy", "invalid", "text.html")],
+    );
+    let rows: Vec<String> = project.read("canvas.csv").replace('"', "").lines().map(str::to_owned).collect();
+    let header = "Student,ID,SIS User ID,SIS Login ID,Section,Write an echo server";
+    assert_eq!(rows, [header, "leeana,4,,,,1", "ngbo,5,,,,1", "wucy,6,,,,0"]);
+    assert_eq!(grade(&project, "write-echo --runs 1 hw_*").len(), 2, "a teacher's own names are left alone");
+    project.run("grade write-echo main.js --lms-csv x.csv").expect(2, &["no submission has the name"]);
 }
 
 /// `make test` selects these tests by the name of the module.

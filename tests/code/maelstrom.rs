@@ -29,6 +29,7 @@ fn output_that_maelstrom_rejects_gets_a_warning() {
         ("JSON.stringify(m) + '\\n'", "an empty line"),
         ("JSON.stringify({ ...m, src: '' })", r#"the src """#),
         ("JSON.stringify({ ...m, time: 1 })", r#"the key "time""#),
+        ("JSON.stringify({ ...m, id: null })", "the id null"),
         (r#"JSON.stringify(m).replace(/_to":\d+/, '$&.0')"#, "such as 1.0"),
     ] {
         Project::new(server("{ echo: b.echo }", line)).test(ECHO).expect(0, &["Maelstrom would reject", warning]);
@@ -57,7 +58,8 @@ fn the_command_that_a_pass_suggests_finds_more() {
     let command = result.stdout.lines().find_map(|line| line.strip_prefix("  faultline ")).unwrap();
     project.run(command).expect(1, &["no-lost-values"]);
     let deaf = Project::new(node.replace("on('gossip'", "on('gosip'"));
-    deaf.test("-w g-set --node-count 2 --time-limit 2").expect(1, &["no handler for “gossip”"]);
+    deaf.test("-w g-set --node-count 2 --time-limit 2")
+        .expect(1, &["\nPossibly unrelated: n", "no handler for \"gossip\""]);
 }
 
 #[test]
@@ -129,4 +131,69 @@ fn a_missing_await_and_endless_retries_get_hints() {
 fn a_folder_is_required_by_the_main_of_its_package() {
     let project = Project::new("require('./lib')").with("lib/package.json", r#"{ "main": "./src/echo" }"#);
     project.with("lib/src/echo.js", server("{ echo: b.echo }", "JSON.stringify(m)")).test(ECHO).success();
+}
+
+#[test]
+fn replies_that_only_one_workload_rejects_get_a_warning() {
+    let broadcast = "b.type === 'read' ? { messages: state.seen ?? [], value: 0 }
+        : b.type === 'broadcast' ? ((state.seen ??= []).push(b.message), {}) : {}";
+    plain(broadcast)
+        .test("-w broadcast --node-count 1 --time-limit 2")
+        .expect(0, &[r#"extra field "value" in read_ok"#]);
+    let log = "b.type === 'list_committed_offsets' ? { offsets: { [b.keys[0]]: null } } : { type: 'error', code: 11 }";
+    let result = plain(log).test("-w kafka --node-count 1 --time-limit 2 --rate 20");
+    assert!(result.text().contains("null in the offsets of list_committed_offsets_ok"), "{}", result.text());
+}
+
+/// Returns a store on one node. `refuses` decides whether a write that took effect gets error 11.
+fn store(refuses: &str) -> String {
+    format!(
+        "b.type !== 'write' && !(b.key in state) ? {{ type: 'error', code: 20 }}
+        : b.type === 'read' ? {{ value: state[b.key] }}
+        : b.type === 'cas' && state[b.key] !== b.from ? {{ type: 'error', code: 22 }}
+        : (state[b.key] = b.value ?? b.to, {refuses} ? {{ type: 'error', code: 11 }} : {{}})"
+    )
+}
+
+const STORE: &str = "-w lin-kv --node-count 1 --rate 20 --time-limit 10";
+
+#[test]
+fn a_refused_write_that_took_effect_is_in_the_evidence() {
+    let project = plain(&store("b.type === 'write' && b.msg_id % 10 === 0"));
+    project.test(STORE).expect(1, &["had taken effect", r#""code":11"#]);
+}
+
+#[test]
+fn a_missing_value_is_not_called_null_and_only_a_refusal_is_stricter() {
+    let forgets = format!("b.type === 'read' ? {{ type: 'error', code: 20 }} : {}", store("false"));
+    plain(&forgets).test(STORE).expect(1, &["found no value", "stricter than Maelstrom's"]);
+    let invents = format!("b.type === 'read' ? {{ value: 77777 }} : {}", store("false"));
+    assert!(!plain(&invents).test(STORE).expect(1, &["77777"]).text().contains("stricter"));
+}
+
+#[test]
+fn a_store_that_stops_answering_gets_a_remark() {
+    let stops = format!("b.msg_id > 30 ? {{ type: 'error', code: 11 }} : {}", store("false"));
+    plain(&stops).test(STORE).expect(0, &["No request succeeded after 1."]);
+    assert!(!plain(&store("false")).test(STORE).success().contains("No request"));
+}
+
+#[test]
+fn a_read_of_a_later_append_is_not_called_stricter() {
+    let lists = |read: &str| {
+        plain(&format!(
+            "{{ txn: b.txn.map(([f, key, value]) => (f === 'r' ? [f, key, {read}] : ((state[key] ??= []).push(value), [f, key, value]))) }}"
+        ))
+    };
+    let options = "-w txn-list-append --node-count 1 --rate 50 --time-limit 5 --consistency-models PL-2";
+    let text = lists("state[key] ?? null").test(options).expect(1, &["its own earlier appends"]).text();
+    assert!(!text.contains("stricter") && !text.contains("\"…"), "{text}");
+    lists("null").test(options).expect(1, &["its own earlier appends", "stricter than Maelstrom's"]);
+}
+
+#[test]
+fn a_slow_program_ends_at_its_timeout() {
+    let busy = "setInterval(() => JSON.stringify(Array(1e5).fill(1)), 10);";
+    let project = Project::new(format!("{busy} {}", server("{ echo: b.echo }", "JSON.stringify(m)")));
+    project.test("-w echo --node-count 1 --timeout 0.5").expect(3, &["INCONCLUSIVE", "--timeout"]);
 }

@@ -5,9 +5,11 @@ use std::rc::Rc;
 use faultline::scenario::builtin;
 use faultline::timeline::{FaultSearch, Timeline};
 
+use crate::length::quick_or_long;
 use crate::project::Project;
 
 const REFERENCE: &str = include_str!("course/write-raft/reference.js");
+const SLOW: &str = include_str!("course/write-raft/slow.js");
 /// Commits entries of older terms.
 const FIGURE_8: (&str, &str) = (" && log[index].term === term", "");
 const FORGETS_VOTE: (&str, &str) = ("{ term, votedFor });", "{ term, votedFor: null });");
@@ -34,10 +36,66 @@ fn a_failure_is_announced_before_it_is_shrunk_and_a_long_link_is_not_printed() {
 }
 
 #[test]
-fn a_program_without_reports_is_judged_by_its_replies_with_a_caveat() {
+fn a_property_that_was_not_checked_is_not_listed_as_held_and_earns_nothing() {
     let silent: Vec<&str> = REFERENCE.lines().filter(|line| !line.contains("node.report")).collect();
-    let result = Project::new(silent.join("\n")).test("--scenario write-raft --runs 2");
-    result.expect(0, &["raft-safety was not checked", "Not tried: other seeds"]);
+    let project = Project::new(silent.join("\n"));
+    let held = "INCOMPLETE: no-program-errors, valid-replies, linearizable-keys held";
+    project.test("--scenario write-raft-repair --runs 1").expect(0, &[held, "raft-safety was not checked"]);
+    let score_in = |assignment: &str| {
+        project.run(&format!("grade {assignment} main.js --runs 1 --json")).json()["submissions"][0]["score"].clone()
+    };
+    project.run("convert write-raft-replication --to json -o lab.json").success();
+    assert_eq!(score_in("lab.json"), 0.0);
+    assert_eq!(score_in("1~write-raft-replication.r~1.end"), 1.0, "a released revision is graded as before");
+}
+
+#[test]
+fn a_store_that_waits_for_the_faults_to_end_earns_nothing() {
+    let project = with_bug(("if (leader === null) throw", "if (leader === null || Date.now() % 1e5 < 16_500) throw"));
+    project.test("--scenario write-raft-repair --runs 2").expect(0, &["INCOMPLETE", "raft-progress was not checked"]);
+}
+
+#[test]
+fn the_slow_choices_of_the_paper_pass_alone_and_together() {
+    let choices = [
+        ("BATCH = 4", "BATCH = 1"),
+        ("IS_EAGER = true", "IS_EAGER = false"),
+        ("[300, 600]", "[750, 1500]"),
+        ("[300, 600]", "[450, 550]"),
+    ];
+    let mut variants = vec![vec![choices[0], choices[1], choices[2]]];
+    variants.extend(quick_or_long(Vec::new(), choices.map(|choice| vec![choice]).to_vec()));
+    for edits in variants {
+        let source = edits.iter().fold(SLOW.to_owned(), |source, (old, new)| source.replace(old, new));
+        let command = format!("grade write-raft main.js {}", quick_or_long("--runs 1", ""));
+        Project::new(source).run(&command).expect(0, &["5 of 5 stages pass"]);
+    }
+}
+
+#[test]
+fn a_run_without_progress_says_who_was_behind() {
+    let result = Project::new(SLOW.replace("next[peer] -= 1;", "")).test("--scenario write-raft-repair");
+    result.expect(1, &["of 6 final requests", " leads term ", " is behind: ", "mostly sent “result”"]);
+}
+
+#[test]
+fn advice_offers_only_the_causes_that_fit_the_run() {
+    let project = Project::new(SLOW.replace("if (!isCurrent) return send(peer, reply);", ""));
+    let result = project.test("--scenario write-raft-repair").expect(1, &["Several causes fit", "the stale term"]);
+    assert!(!result.stdout.contains("durable"), "no node crashed: {}", result.stdout);
+}
+
+#[test]
+fn a_timeout_keeps_the_stages_that_have_passed() {
+    // Only the second stage has clients.
+    let project = with_bug(("async function serve(request) {", "async function serve(request) { burn();"));
+    let burn = "function burn() { for (let i = 0; i < 200; i++) JSON.stringify(Array(2e4).fill(1)); }";
+    let source = format!("{}\n{burn}", project.read("main.js"));
+    let command = "grade write-raft main.js --by-stage --points 10 --runs 2 --timeout 4 --csv grades.csv";
+    let project = project.with("main.js", source);
+    project.run(command).expect(0, &["1 of 5 stages pass. write-raft-replication: Grading did not finish"]);
+    let grades = project.read("grades.csv");
+    assert!(grades.contains(r#""timeout",2,10,"#) && grades.ends_with(",1,0,\"\",\"\",\"\"\r\n"), "{grades}");
 }
 
 #[test]

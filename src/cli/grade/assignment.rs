@@ -29,7 +29,8 @@ pub enum Task {
     /// Keep the properties on every seed, with JavaScript or with the named executable.
     Write { seeds: Seeds, executable: Option<PathBuf> },
     /// Pass an exercise and each of the stages that it continues, with JavaScript. The seeds override each stage's own.
-    Stages { first_seed: Option<u64>, runs: Option<u32> },
+    /// Without `by_stage`, the first stage that does not pass is the last.
+    Stages { first_seed: Option<u64>, runs: Option<u32>, by_stage: bool },
 }
 
 pub struct Assignment {
@@ -56,15 +57,17 @@ impl Assignment {
     pub fn read(args: &Args) -> Result<Assignment, CliError> {
         let moment = input::resolve(&args.assignment, &RecordingOptions::default())?.moment;
         let seeds = |first, count| Seeds { first: args.seed.unwrap_or(first), count: args.runs.unwrap_or(count) };
-        if args.by_stage {
-            if moment.document.exercise.as_ref().is_none_or(|exercise| exercise.continues.is_none()) {
-                return Err(CliError::new(
-                    "--by-stage: expected an exercise that continues another, such as write-raft",
-                ));
-            }
+        let has_stages = moment.document.exercise.as_ref().is_some_and(|exercise| exercise.continues.is_some());
+        if args.by_stage && !has_stages {
+            return Err(CliError::new("--by-stage: expected an exercise that continues another, such as write-raft"));
+        }
+        // The earlier stages have seeds and faults that the last one lacks. A teacher's own scenario stands alone.
+        let is_current = matches!(moment.source(), DocumentSource::Builtin { .. }) && !moment.document.is_superseded();
+        if args.by_stage || has_stages && is_current && args.bin.is_none() && args.step.is_none() {
             let document = Rc::new(moment.document.with_settings(&moment.settings)?);
             super::exercise::stages(&document)?;
-            return Ok(Assignment { document, task: Task::Stages { first_seed: args.seed, runs: args.runs } });
+            let task = Task::Stages { first_seed: args.seed, runs: args.runs, by_stage: args.by_stage };
+            return Ok(Assignment { document, task });
         }
         if moment.document.code.is_some() && args.step.is_none() {
             let document = Rc::new(moment.document.with_settings(&moment.settings)?);
@@ -105,6 +108,11 @@ impl Assignment {
             }
             Task::Write { .. } | Task::Stages { .. } => title.clone(),
         }
+    }
+
+    pub fn stage_names(&self) -> Vec<String> {
+        let stages = super::exercise::stages(&self.document).ok().filter(|_| matches!(self.task, Task::Stages { .. }));
+        stages.into_iter().flatten().map(|stage| stage.name).collect()
     }
 
     /// Returns how long one submission's processes run, or 0 if time is simulated.

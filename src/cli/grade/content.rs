@@ -4,18 +4,16 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
-use tempfile::TempDir;
 
-use crate::cli::destination::extension;
 use crate::cli::input;
 use crate::cli::output::CliError;
-use crate::cli::test::sources::{Program, SourceError, find_main, is_script};
+use crate::cli::test::sources::{Program, find_main};
 use crate::link::{self, Builtins, DecodedLink, ScenarioCatalog};
 use crate::player::FetchedCatalog;
 use crate::scenario::{Code, Document, RecordingOptions};
 use crate::timeline::Moment;
 
-use super::archive::{self, is_clutter};
+use super::files::{Files, entries, has_extension, is_code};
 use super::submission::Source;
 
 /// A larger file is not searched for a link.
@@ -57,56 +55,45 @@ fn decode(text: &str, catalog: &dyn ScenarioCatalog) -> Result<DecodedLink, CliE
     }
 }
 
+/// A program, and the names of the submission's files that are no part of it.
+pub type FoundCode = (Code, Vec<String>);
+
 impl Source {
     /// A link may only name the teacher's scenario, if the student opened it with `?src=`.
     pub fn read_link(&self, assignment: &Document) -> Result<DecodedLink, CliError> {
-        match self {
-            Source::Text(text) => decode(text, &FetchedCatalog(assignment)),
-            Source::Path(path) => decode(&Files::open(path.as_ref())?.text_with_link()?, &FetchedCatalog(assignment)),
-        }
+        let text = match self {
+            Source::Text(text) => text.clone(),
+            Source::Path(path) => Files::open(path.as_ref())?.text_with_link()?,
+            Source::Parts(parts) => Files::gather(parts)?.text_with_link()?,
+        };
+        decode(&text, &FetchedCatalog(assignment))
     }
 
     /// A link is never resolved against the teacher's scenario here, whose code may be the solution.
-    pub fn read_code(&self, assignment: &Document) -> Result<Code, CliError> {
-        let code = match self {
-            Source::Text(text) => decode(text, &Builtins)?.moment.document.code.clone(),
+    pub fn read_code(&self, assignment: &Document) -> Result<FoundCode, CliError> {
+        let (code, unused) = match self {
+            Source::Text(text) => (decode(text, &Builtins)?.moment.document.code.clone(), Vec::new()),
             Source::Path(path) => Files::open(path.as_ref())?.code(assignment)?,
+            Source::Parts(parts) => Files::gather(parts)?.code(assignment)?,
         };
         let code = code.ok_or_else(|| CliError::new("the submitted scenario has no code"))?;
-        if code.files.values().all(|text| text.trim().is_empty()) { Err(CliError::new(EMPTY)) } else { Ok(code) }
+        if code.files.values().all(|text| text.trim().is_empty()) {
+            Err(CliError::new(EMPTY))
+        } else {
+            Ok((code, unused))
+        }
     }
 
     pub fn find_executable(&self, name: &Path) -> Result<PathBuf, CliError> {
-        match self {
-            Source::Path(path) if Path::new(path).is_dir() => Ok(Path::new(path).join(name)),
-            _ => Err(CliError::new(format!("expected a folder with the executable {}", name.display()))),
-        }
+        let mut folders = self.paths();
+        folders.retain(|path| path.is_dir());
+        let folder = folders.iter().find(|folder| folder.join(name).exists()).or(folders.first());
+        let missing = || CliError::new(format!("expected a folder with the executable {}", name.display()));
+        Ok(folder.ok_or_else(missing)?.join(name))
     }
-}
-
-/// A file, or the content of a folder or an archive.
-struct Files {
-    /// The canonical path of the file, or of the outermost folder that does not just wrap another.
-    root: PathBuf,
-    /// The regular files directly in the root, or the root itself.
-    files: Vec<PathBuf>,
-    _unpacked: Option<TempDir>,
 }
 
 impl Files {
-    fn open(path: &Path) -> Result<Files, CliError> {
-        let unreadable = |error| CliError::from(SourceError::Unreadable(path.to_owned(), error));
-        let (mut root, mut files) = descend(path).map_err(unreadable)?;
-        let mut unpacked = None;
-        if let [file] = &files[..]
-            && has_extension(file, &["zip"])
-        {
-            let folder = unpacked.insert(archive::unpack(file).map_err(unreadable)?);
-            (root, files) = descend(folder.path()).map_err(unreadable)?;
-        }
-        Ok(Files { root, files, _unpacked: unpacked })
-    }
-
     fn text_with_link(&self) -> Result<String, CliError> {
         let read = |file: &PathBuf| match file.metadata() {
             Ok(metadata) if metadata.len() > MAX_TEXT_BYTES => Err(CliError::new("the file is too large for a link")),
@@ -115,7 +102,7 @@ impl Files {
             }
             _ => Ok(input::read(file)?),
         };
-        match &self.files[..] {
+        match &[&self.files[..], &self.beside].concat()[..] {
             [] if self.root.read_dir().is_ok_and(|entries| entries.count() == 0) => Err(CliError::new(EMPTY)),
             [] => Err(CliError::new(format!("expected a file directly in the submission. {ONE_EACH}"))),
             [file] => read(file),
@@ -123,51 +110,56 @@ impl Files {
         }
     }
 
-    fn code(&self, assignment: &Document) -> Result<Option<Code>, CliError> {
-        let scripts: Vec<&PathBuf> =
-            self.files.iter().filter(|file| is_script(file) || has_extension(file, &["ts", "mts"])).collect();
-        let expected = assignment.code.iter().map(|code| self.root.join(&code.main)).find(|file| file.is_file());
-        let declared = expected.or_else(|| find_main(&self.root).ok().filter(|_| self.root.is_dir()));
-        let main = match (&declared, &scripts[..], &self.files[..]) {
-            (Some(main), ..) | (None, &[main], _) => main,
-            (None, [], [file]) if has_extension(file, &["json", "toml"]) => {
-                return Ok(input::read_document(&file.to_string_lossy(), &RecordingOptions::default())?.0.code);
-            }
-            (None, [], _) => {
-                let text = self.text_with_link()?;
-                if find_links(&text).is_empty() {
-                    return Err(CliError::new("expected a .js file or a link. Other languages are graded with --bin"));
-                }
-                return Ok(decode(&text, &Builtins)?.moment.document.code.clone());
-            }
-            (None, ..) => {
-                return Err(CliError::new(format!("there are {} scripts, but no main.js. {ONE_EACH}", scripts.len())));
-            }
-        };
-        Ok(Some(Program::read_within(main, Some(&self.root))?.code))
+    fn code(&self, assignment: &Document) -> Result<(Option<Code>, Vec<String>), CliError> {
+        let Some(main) = self.main_file(assignment)? else { return Ok((self.code_without_script()?, Vec::new())) };
+        let program = Program::read_within(&main, Some(&self.root))?;
+        let used: Vec<PathBuf> = program.paths().into_iter().map(PathBuf::from).collect();
+        Ok((Some(program.code), self.unused(&used)))
     }
-}
 
-/// Skips folders that only wrap another, and returns the root and its files. Symbolic links in a folder are left out.
-fn descend(path: &Path) -> std::io::Result<(PathBuf, Vec<PathBuf>)> {
-    let mut root = path.canonicalize()?;
-    if root.is_file() {
-        return Ok((root.clone(), vec![root]));
-    }
-    loop {
-        let entries = root.read_dir()?.flatten().filter(|entry| !is_clutter(&entry.file_name()));
-        let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).filter(|path| !path.is_symlink()).collect();
-        match &paths[..] {
-            [only] if only.is_dir() => root.clone_from(only),
-            _ => {
-                paths.retain(|path| path.is_file());
-                paths.sort_unstable();
-                return Ok((root, paths));
-            }
+    fn main_file(&self, assignment: &Document) -> Result<Option<PathBuf>, CliError> {
+        if self.root.is_file() {
+            return Ok(Some(self.root.clone()).filter(|file| is_code(file)));
+        }
+        let main_in = |folder: &Path| {
+            let expected = assignment.code.iter().map(|code| folder.join(&code.main)).find(|file| file.is_file());
+            expected.or_else(|| find_main(folder).ok())
+        };
+        if let Some(main) = main_in(&self.root) {
+            return Ok(Some(main));
+        }
+        let folders = self.code_folders();
+        let [folder] = &folders[..] else {
+            let count = folders.len();
+            return if count == 0 {
+                Ok(None)
+            } else {
+                Err(CliError::new(format!("{count} folders have scripts. {ONE_EACH}")))
+            };
+        };
+        let mut scripts = entries(folder)?;
+        scripts.retain(|file| file.is_file() && is_code(file));
+        match (main_in(folder), &scripts[..]) {
+            (Some(main), _) => Ok(Some(main)),
+            (None, [only]) => Ok(Some(only.clone())),
+            (None, _) => Err(CliError::new(format!("there are {} scripts, but no main.js. {ONE_EACH}", scripts.len()))),
         }
     }
-}
 
-fn has_extension(path: &Path, extensions: &[&str]) -> bool {
-    extensions.contains(&&*extension(&path.to_string_lossy()))
+    /// Returns the code in a scenario file or a link.
+    fn code_without_script(&self) -> Result<Option<Code>, CliError> {
+        if let [file] = &self.files[..]
+            && has_extension(file, &["json", "toml"])
+        {
+            return Ok(input::read_document(&file.to_string_lossy(), &RecordingOptions::default())?.0.code);
+        }
+        let text = self.text_with_link()?;
+        if find_links(&text).is_empty() {
+            let found = self.unused(&[]).join(", ");
+            return Err(CliError::new(format!(
+                "expected a .js file or a link, found {found}. Other languages are graded with --bin"
+            )));
+        }
+        Ok(decode(&text, &Builtins)?.moment.document.code.clone())
+    }
 }

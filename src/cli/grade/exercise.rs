@@ -9,8 +9,8 @@ use crate::cli::test::live::{self, Executable};
 use crate::cli::test::report::TestResult;
 use crate::cli::test::{document, page, runner};
 use crate::link::ViewState;
-use crate::scenario::{Code, Document, builtin};
-use crate::timeline::{Cursor, FaultSearch, Moment};
+use crate::scenario::{Code, Document, builtin, builtin_revision};
+use crate::timeline::{Cursor, FaultSearch, Moment, describe_omission};
 
 use super::assignment::Seeds;
 use super::mark::{Mark, Replay, Status};
@@ -27,13 +27,14 @@ pub fn link_to_start(start: &Moment) -> Option<Replay> {
 }
 
 pub fn grade_script(start: Moment, seeds: Seeds, threads: u16) -> Result<Mark, CliError> {
-    let result = runner::run(start, seeds.count, &Sharding { jobs: Some(threads), shard: (1, 1) }, false)?;
+    let result =
+        runner::run(start, seeds.count, &Sharding { jobs: Some(threads), shard: (1, 1) }, runner::Options::default())?;
     let replay = match (&result.failure, result.undecided_run()) {
         (Some(failure), _) => failure.link.clone().map(Replay::Fragment),
         (None, run) => run.and_then(|run| link_to_start(&Moment { seed: run.seed, ..result.start.clone() })),
     };
     let mut mark = Mark { replay, ..mark_of(&result) };
-    if mark.status != Status::Passed && mark.replay.is_none() {
+    if !matches!(result.exit(), Exit::Success) && mark.replay.is_none() {
         mark.reason += " The program is too large for a replay link.";
     }
     Ok(mark)
@@ -43,32 +44,34 @@ pub fn grade_script(start: Moment, seeds: Seeds, threads: u16) -> Result<Mark, C
 pub fn stages(last: &Document) -> Result<Vec<Document>, CliError> {
     let mut stages = vec![last.clone()];
     while let Some(previous) = stages[0].exercise.as_ref().and_then(|exercise| exercise.continues.as_ref()) {
-        stages.insert(0, builtin(previous)?);
+        // Every earlier revision of a stage was released with the first revision of those before it.
+        stages.insert(0, if last.is_superseded() { builtin_revision(previous, 1)? } else { builtin(previous)? });
     }
     Ok(stages)
 }
 
-/// Runs every stage. The mark explains the first that does not pass. `first` and `count` override the stages' seeds.
-pub fn grade_stages(
-    last: &Document,
-    code: &Code,
-    (first, count): (Option<u64>, Option<u32>),
-    threads: u16,
-) -> Result<Mark, CliError> {
-    let (mut results, mut first_failure) = (Vec::new(), None);
-    for stage in stages(last)? {
-        let own_count = stage.exercise.as_ref().map_or(1, |exercise| exercise.seeds);
-        let seeds = Seeds { first: first.unwrap_or(stage.seed), count: count.unwrap_or(own_count) };
-        let mark = grade_script(start_with(&stage, code, seeds)?, seeds, threads)?;
-        results.push((stage.name.clone(), mark.status == Status::Passed));
-        if mark.status != Status::Passed && first_failure.is_none() {
-            first_failure = Some(Mark { reason: format!("{}: {}", stage.name, mark.reason), ..mark });
+/// The stages that have been run.
+#[derive(Default)]
+pub struct StageResults {
+    results: Vec<(String, bool)>,
+    first_failure: Option<Mark>,
+}
+
+impl StageResults {
+    pub fn add(&mut self, name: &str, mark: Mark) {
+        self.results.push((name.to_owned(), mark.status == Status::Passed));
+        if mark.status != Status::Passed && self.first_failure.is_none() {
+            self.first_failure = Some(Mark { reason: format!("{name}: {}", mark.reason), ..mark });
         }
     }
-    let passed = results.iter().filter(|(_, has_passed)| *has_passed).count();
-    let mark = first_failure.unwrap_or(Mark::new(Status::Passed, ""));
-    let reason = format!("{passed} of {} stages pass. {}", results.len(), mark.reason);
-    Ok(Mark { reason: reason.trim_end().to_owned(), stages: results, ..mark })
+
+    /// The mark explains the first stage that does not pass. `count` includes the stages that were not run.
+    pub fn into_mark(self, count: usize) -> Mark {
+        let passed = self.results.iter().filter(|(_, has_passed)| *has_passed).count();
+        let mark = self.first_failure.unwrap_or(Mark::new(Status::Passed, ""));
+        let reason = format!("{passed} of {count} stages pass. {}", mark.reason);
+        Mark { reason: reason.trim_end().to_owned(), stages: self.results, ..mark }
+    }
 }
 
 pub fn grade_executable(document: &Document, path: &Path, seeds: Seeds, replay_path: &Path) -> Result<Mark, CliError> {
@@ -87,15 +90,21 @@ pub fn grade_executable(document: &Document, path: &Path, seeds: Seeds, replay_p
 
 fn mark_of(result: &TestResult) -> Mark {
     let status = match result.exit() {
+        Exit::Success if !result.unchecked().is_empty() && !result.start.document.is_superseded() => Status::Failed,
         Exit::Success => Status::Passed,
         Exit::Violated => Status::Failed,
         Exit::Inconclusive => Status::Inconclusive,
     };
     let Some(failure) = &result.failure else {
         let runs = if result.runs.len() == 1 { "1 seed".to_owned() } else { format!("{} seeds", result.runs.len()) };
-        let verdict = result.reason().unwrap_or(format!("Every property holds with {runs}."));
+        let verdict = match result.reason() {
+            Some(reason) => reason,
+            None if result.unchecked().is_empty() => format!("Every property holds with {runs}."),
+            None => format!("No violation was found with {runs}."),
+        };
+        let unchecked = result.unchecked().into_iter().map(describe_omission);
         let warnings = result.shown_run().into_iter().flat_map(|run| run.warnings.iter().cloned());
-        return Mark::new(status, [verdict].into_iter().chain(warnings).collect::<Vec<_>>().join(" "));
+        return Mark::new(status, [verdict].into_iter().chain(unchecked).chain(warnings).collect::<Vec<_>>().join(" "));
     };
     let (seed, violation) = (failure.summary.seed, failure.violation());
     let reason = format!("Seed {seed} violates {}. {} {}", violation.check, violation.told, result.caveats().join(" "));

@@ -9,7 +9,7 @@ use crate::cli::output::{CliError, Output, address};
 use crate::sim::printable;
 
 use super::mark::{Mark, Replay, Status};
-use super::submission::Submission;
+use super::submission::{Class, Skipped, Submission};
 
 const MAX_TABLE_NAME_CHARS: usize = 40;
 const MAX_TABLE_REASON_CHARS: usize = 240;
@@ -18,7 +18,12 @@ const MAX_TEXT_CHARS: usize = 2_000;
 pub struct Gradebook<'a> {
     pub title: String,
     pub points: f64,
+    /// Whether each stage earns a share of the points.
+    pub by_stage: bool,
+    /// The names of the stages, if there are several.
+    pub stages: Vec<String>,
     pub app_url: Option<&'a str>,
+    pub class: &'a Class,
     pub rows: Vec<(&'a Submission, Mark)>,
 }
 
@@ -44,9 +49,20 @@ impl GradescopeFiles {
 }
 
 impl Gradebook<'_> {
-    fn score(&self, mark: &Mark) -> f64 {
+    pub fn score(&self, mark: &Mark) -> f64 {
+        if mark.status == Status::Passed {
+            return self.points;
+        }
+        let passed = mark.stages.iter().filter(|(_, has_passed)| *has_passed && self.by_stage).count();
         // A third of a point needs no more digits than this.
-        if mark.status == Status::Passed { self.points } else { (self.points * mark.credit() * 1e4).round() / 1e4 }
+        (self.points * passed as f64 / self.stages.len().max(1) as f64 * 1e4).round() / 1e4
+    }
+
+    pub fn describe_skipped(&self) -> Vec<String> {
+        let describe = |skipped: &Skipped| {
+            format!("Skipped {}: {}.", printable(&skipped.what, MAX_TABLE_REASON_CHARS), skipped.reason)
+        };
+        self.class.skipped.iter().map(describe).collect()
     }
 
     fn replay(&self, mark: &Mark) -> Option<String> {
@@ -72,6 +88,9 @@ impl Gradebook<'_> {
         for [name, result, score, reason] in &lines {
             out.line(format_args!("{name:name_width$}  {result:result_width$}  {score:>score_width$}  {reason}"))?;
         }
+        if !self.class.skipped.is_empty() {
+            out.line(format_args!("\n{}", self.describe_skipped().join("\n")))?;
+        }
         let replays = self.rows.iter().filter_map(|(submission, mark)| Some((name(submission), self.replay(mark)?)));
         let replays: Vec<String> = replays.map(|(name, replay)| format!("{name:name_width$}  {replay}")).collect();
         match links_path {
@@ -91,7 +110,8 @@ impl Gradebook<'_> {
             json!({
                 "submission": submission.name,
                 "email": submission.email,
-                "path": submission.path(),
+                "id": submission.id,
+                "path": self.class.path_of(submission),
                 "result": mark.status.name(),
                 "score": self.score(mark),
                 "stages": mark.stages.iter().map(|(name, passed)| json!({ "name": name, "passed": passed })).collect::<Json>(),
@@ -101,14 +121,26 @@ impl Gradebook<'_> {
                 "replay": self.replay(mark),
             })
         });
-        json!({ "assignment": self.title, "max_score": self.points, "submissions": submissions.collect::<Json>() })
+        let skipped =
+            self.class.skipped.iter().map(|skipped| json!({ "what": skipped.what, "reason": skipped.reason }));
+        json!({
+            "assignment": self.title,
+            "max_score": self.points,
+            "submissions": submissions.collect::<Json>(),
+            "skipped": skipped.collect::<Json>(),
+        })
     }
 
-    pub fn write_csv(&self, mut out: Output) -> Result<(), CliError> {
-        let header =
-            ["submission", "result", "score", "max_score", "reason", "ignored", "replay", "email"].map(str::to_owned);
-        let rows = self.rows.iter().map(|(submission, mark)| {
-            [
+    pub fn write_csv(&self, out: Output) -> Result<(), CliError> {
+        let has_emails = self.rows.iter().any(|(submission, _)| submission.email.is_some());
+        let has_ids = self.rows.iter().any(|(submission, _)| submission.id.is_some());
+        let mut header = vec!["submission", "result", "score", "max_score", "reason", "ignored", "replay"];
+        header.extend(has_emails.then_some("email"));
+        header.extend(has_ids.then_some("id"));
+        header.extend(self.stages.iter().map(String::as_str));
+        let mut rows = vec![header.into_iter().map(text_cell).collect()];
+        for (submission, mark) in &self.rows {
+            let mut row = vec![
                 text_cell(&submission.name),
                 mark.status.name().to_owned(),
                 self.score(mark).to_string(),
@@ -116,25 +148,17 @@ impl Gradebook<'_> {
                 text_cell(&mark.reason),
                 text_cell(&mark.ignored.join("; ")),
                 self.replay(mark).unwrap_or_default(),
-                text_cell(submission.email.as_deref().unwrap_or_default()),
-            ]
-        });
-        let mut builder = csv::WriterBuilder::new();
-        let mut writer =
-            builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF).from_writer(Vec::new());
-        let width = header.len() - usize::from(self.rows.iter().all(|(submission, _)| submission.email.is_none()));
-        [header]
-            .into_iter()
-            .chain(rows)
-            .try_for_each(|row| writer.write_record(&row[..width]))
-            .map_err(std::io::Error::from)?;
-        writer.flush()?;
-        // Excel reads UTF-8 only after a byte order mark.
-        if !writer.get_ref().is_ascii() {
-            out.bytes("\u{feff}".as_bytes())?;
+            ];
+            row.extend(has_emails.then(|| text_cell(submission.email.as_deref().unwrap_or_default())));
+            row.extend(has_ids.then(|| text_cell(submission.id.as_deref().unwrap_or_default())));
+            for index in 0..self.stages.len() {
+                row.push(
+                    mark.stages.get(index).map_or(String::new(), |(_, has_passed)| u8::from(*has_passed).to_string()),
+                );
+            }
+            rows.push(row);
         }
-        out.bytes(writer.get_ref())?;
-        out.finish()
+        write_rows(&rows, out)
     }
 
     pub fn write_gradescope(&self, GradescopeFiles(paths): GradescopeFiles) -> Result<(), CliError> {
@@ -162,12 +186,28 @@ impl Gradebook<'_> {
     }
 }
 
+pub fn write_rows(rows: &[Vec<String>], mut out: Output) -> Result<(), CliError> {
+    let mut builder = csv::WriterBuilder::new();
+    let mut writer =
+        builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF).from_writer(Vec::new());
+    for row in rows {
+        writer.write_record(row).map_err(std::io::Error::from)?;
+    }
+    writer.flush()?;
+    // Excel reads UTF-8 only after a byte order mark.
+    if !writer.get_ref().is_ascii() {
+        out.bytes("\u{feff}".as_bytes())?;
+    }
+    out.bytes(writer.get_ref())?;
+    out.finish()
+}
+
 fn describe_ignored(mark: &Mark) -> Option<String> {
     (!mark.ignored.is_empty()).then(|| printable(&format!("Ignored: {}.", mark.ignored.join("; ")), MAX_TEXT_CHARS))
 }
 
 /// Puts an apostrophe before text that a spreadsheet would evaluate. Many locales also start a cell after a semicolon.
-fn text_cell(text: &str) -> String {
+pub fn text_cell(text: &str) -> String {
     let defuse = |part: &str| {
         let start = part.trim_start_matches(|c: char| c.is_whitespace() || c == '"');
         format!("{}{part}", if start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) { "'" } else { "" })

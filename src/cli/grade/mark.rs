@@ -55,7 +55,7 @@ pub struct Mark {
     /// The parts of the submission that the challenge does not allow.
     pub ignored: Vec<String>,
     pub replay: Option<Replay>,
-    /// With `--by-stage`: the name of each stage, and whether it passed.
+    /// The name of each stage that was run, and whether it passed.
     pub stages: Vec<(String, bool)>,
 }
 
@@ -68,14 +68,6 @@ impl Mark {
             ignored: Vec::new(),
             replay: None,
             stages: Vec::new(),
-        }
-    }
-
-    /// Returns the share of the points that it earns.
-    pub fn credit(&self) -> f64 {
-        match self.stages.len() {
-            0 => f64::from(self.status == Status::Passed),
-            count => self.stages.iter().filter(|(_, has_passed)| *has_passed).count() as f64 / count as f64,
         }
     }
 }

@@ -6,8 +6,11 @@ mod archive;
 mod assignment;
 mod challenge;
 mod content;
+mod download;
 mod exercise;
+mod files;
 mod gradebook;
+mod lms_csv;
 mod mark;
 mod roster;
 mod submission;
@@ -22,13 +25,13 @@ use rayon::prelude::*;
 use crate::sim::Micros;
 
 use super::children::OrphanReaper;
-use super::output::{CliError, Output, progress_bar};
+use super::output::{CliError, Output, print_errors, progress_bar};
 use super::search::RUN_LIMIT;
 use super::{Exit, destination, input, interrupt};
 use assignment::Assignment;
 use gradebook::{Gradebook, GradescopeFiles};
 use mark::Mark;
-use submission::Submission;
+use submission::{Class, Submission};
 use worker::Job;
 pub use worker::{WORKER_COMMAND, work};
 
@@ -39,7 +42,7 @@ const DEFAULT_TIMEOUT: Micros = Micros::secs(300);
 pub struct Args {
     /// A scenario with a challenge or an exercise: a file, a link or a built-in name
     assignment: String,
-    /// One link, file, folder or zip archive per student, or a single CSV file of names and links
+    /// One link, file, folder or zip archive per student, a download from Moodle or Canvas, or a CSV file of names and links
     #[arg(required = true)]
     submissions: Vec<OsString>,
     /// The lesson step to grade, from 1 [default: the only challenge]
@@ -60,6 +63,9 @@ pub struct Args {
     /// Write the grades as CSV. -o NAME.csv does the same
     #[arg(long, value_name = "FILE")]
     csv: Option<String>,
+    /// For a download from Moodle or Canvas: write the grades as the CSV that it imports
+    #[arg(long, value_name = "FILE")]
+    lms_csv: Option<String>,
     /// Write Gradescope's results: to a .json file for one submission, or else to PATH/STUDENT/results.json
     #[arg(long, value_name = "PATH")]
     gradescope: Option<String>,
@@ -69,7 +75,7 @@ pub struct Args {
     /// The simulator's URL, which makes the replay links full URLs
     #[arg(long, value_name = "URL")]
     page: Option<String>,
-    /// The real time that one submission may take [default: 300s, plus the length of the runs for --bin]
+    /// The real time that one submission may take [default: 300s per stage, plus the length of the runs for --bin]
     #[arg(long, value_name = "SECONDS", value_parser = super::test::parse_seconds)]
     timeout: Option<Micros>,
     /// Number of cores to use [default: all]
@@ -85,34 +91,54 @@ pub struct Args {
 
 pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exit, CliError> {
     let assignment = Assignment::read(args)?;
-    let submissions = Submission::list(&args.submissions, &assignment.document.name)?;
-    let outputs: Vec<&str> =
-        [out_path, args.csv.as_deref(), args.gradescope.as_deref()].into_iter().flatten().collect();
-    // The first argument may be a roster, which is no submission itself.
-    let named = [args.assignment.clone(), args.submissions[0].to_string_lossy().into_owned()];
-    let inputs: Vec<String> = submissions.iter().filter_map(Submission::path).chain(named).collect();
+    let class = Class::read(&args.submissions, &assignment.document.name)?;
+    let submissions = &class.submissions;
+    let outputs = [out_path, args.csv.as_deref(), args.lms_csv.as_deref(), args.gradescope.as_deref()];
+    let outputs: Vec<&str> = outputs.into_iter().flatten().collect();
+    // An argument may be a roster or a download, which is no submission itself.
+    let paths = submissions.iter().flat_map(|submission| submission.source.paths()).map(OsString::from);
+    let paths = paths.chain(args.submissions.iter().cloned()).map(|path| path.to_string_lossy().into_owned());
+    let inputs: Vec<String> = paths.chain([args.assignment.clone()]).collect();
     destination::refuse_overlap(&outputs, &inputs)?;
     let csv_path = args.csv.as_deref().or(out_path.filter(|path| args.implies_csv(path)));
     let csv = csv_path.map(|path| Output::new(Some(path))).transpose()?;
+    let lms_csv = match &args.lms_csv {
+        Some(path) => Some((lms_csv::source_of(submissions)?, Output::new(Some(path))?)),
+        None => None,
+    };
     let gradescope_path = args.gradescope.as_deref().or(out_path.filter(|path| args.implies_gradescope(path)));
-    let gradescope = gradescope_path.map(|path| GradescopeFiles::create(path, &submissions)).transpose()?;
+    let gradescope = gradescope_path.map(|path| GradescopeFiles::create(path, submissions)).transpose()?;
     if args.bin.is_some() {
         destination::create_folder(&args.replays)?;
     }
 
-    let marks = args.grade_all(&assignment, &submissions, &progress_bar(submissions.len() as u64))?;
+    let marks = args.grade_all(&assignment, submissions, &progress_bar(submissions.len() as u64))?;
     let rows = submissions.iter().zip(marks).filter_map(|(submission, mark)| Some((submission, mark?))).collect();
-    let book = Gradebook { title: assignment.title(), points: args.points, app_url: args.page.as_deref(), rows };
+    let book = Gradebook {
+        title: assignment.title(),
+        points: args.points,
+        by_stage: args.by_stage,
+        stages: assignment.stage_names(),
+        app_url: args.page.as_deref(),
+        class: &class,
+        rows,
+    };
     if let Err(interrupted) = interrupt::check() {
         save_partial(&book, csv_path, out)?;
         return Err(interrupted);
     }
     csv.map_or(Ok(()), |file| book.write_csv(file))?;
+    lms_csv.map_or(Ok(()), |(lms, file)| book.write_lms_csv(lms, file))?;
     gradescope.map_or(Ok(()), |files| book.write_gradescope(files))?;
     match (csv_path, args.json) {
-        (Some("-"), _) => {}
+        (Some("-"), _) => print_errors(&book.describe_skipped()),
         (_, true) => out.json(&book.to_json())?,
-        (_, false) => book.print(csv_path.or(gradescope_path), out)?,
+        (_, false) => {
+            book.print(csv_path.or(gradescope_path), out)?;
+            if args.lms_csv.is_none() && lms_csv::source_of(submissions).is_ok() {
+                out.line("--lms-csv FILE writes the grades for import into the system that the submissions are from.")?;
+            }
+        }
     }
     Ok(Exit::Success)
 }
@@ -154,14 +180,16 @@ impl Args {
     ) -> Result<Vec<Option<Mark>>, CliError> {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(self.jobs.map_or(0, usize::from));
         let pool = pool.build().map_err(|error| CliError::new(format!("--jobs: {error}")))?;
-        let timeout = self.timeout.unwrap_or(DEFAULT_TIMEOUT + assignment.real_time());
+        let stage_count = assignment.stage_names().len();
+        let timeout = Micros(DEFAULT_TIMEOUT.0 * stage_count.max(1) as u64) + assignment.real_time();
+        let timeout = self.timeout.unwrap_or(timeout);
         // With fewer submissions than cores, each spreads its seeds over several.
         let threads = pool.current_num_threads().div_ceil(submissions.len()) as u16;
         let assignment = assignment.serialize();
         let grade = |submission: &Submission| {
             let replay_path = self.replays.join(format!("{}.html", submission.file_name));
             let job = Job { assignment: assignment.clone(), source: submission.source.clone(), threads, replay_path };
-            match interrupt::check().and_then(|()| job.run_in_worker(timeout)) {
+            match interrupt::check().and_then(|()| job.run_in_worker(timeout, stage_count)) {
                 Err(CliError::Interrupted(_)) => Ok(None),
                 graded => graded.inspect(|_| progress.inc(1)).map(Some),
             }

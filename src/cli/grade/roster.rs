@@ -6,14 +6,16 @@ use crate::cli::input;
 use crate::cli::output::CliError;
 
 use super::content::find_links;
-use super::submission::{Source, Student};
+use super::download::Lms;
+use super::submission::{Skipped, Source, Submission};
 
 /// The words of a heading whose column identifies the student.
 const NAME_WORDS: [&str; 6] = ["name", "student", "id", "username", "surname", "login"];
 const EMAIL_WORDS: [&str; 2] = ["email", "mail"];
 const LINK_WORDS: [&str; 4] = ["link", "url", "submission", "answer"];
-/// These make "no link yet" a student's remark instead of a heading.
-const NEGATIONS: [&str; 6] = ["no", "not", "missing", "without", "later", "yet"];
+const ID_WORDS: [&str; 2] = ["id", "identifier"];
+/// How Moodle's grading worksheet identifies a student.
+const PARTICIPANT: &str = "Participant ";
 
 struct Row {
     line: u64,
@@ -38,12 +40,21 @@ impl Row {
         self.has_word(column, words) && !self.cell(column).contains(|c: char| c == '@' || c.is_ascii_digit())
     }
 
-    fn is_header(&self, link_column: usize) -> bool {
-        let names_student = |column| self.is_heading(column, &NAME_WORDS) || self.is_heading(column, &EMAIL_WORDS);
-        if self.cell(link_column).is_empty() || self.has_word(link_column, &NEGATIONS) {
-            return false;
-        }
-        self.has_word(link_column, &LINK_WORDS) || (0..self.cells.len()).any(names_student)
+    /// A remark in place of a link can say anything, so that cell decides only if it is a bare heading.
+    fn is_header(&self, link_column: usize, students: &[Row]) -> bool {
+        let is_heading = |column: usize| {
+            let has_only_addresses = students.iter().all(|row| is_email(row.cell(column)));
+            self.is_heading(column, &NAME_WORDS)
+                || self.is_heading(column, &EMAIL_WORDS)
+                || has_only_addresses && !self.cell(column).is_empty() && !self.cell(column).contains('@')
+        };
+        LINK_WORDS.contains(&&*self.cell(link_column).to_lowercase())
+            || (0..self.cells.len()).any(|column| column != link_column && is_heading(column))
+    }
+
+    fn skip(&self, reason: &'static str) -> Skipped {
+        let cells: Vec<&str> = self.cells.iter().map(|cell| cell.trim()).filter(|cell| !cell.is_empty()).collect();
+        Skipped { what: format!("line {} ({})", self.line, cells.join(", ")), reason }
     }
 }
 
@@ -52,22 +63,24 @@ struct Columns {
     link: usize,
     names: Vec<usize>,
     email: Option<usize>,
+    id: Option<usize>,
 }
 
 impl Columns {
     fn new(header: Option<&Row>, count: usize, link: usize) -> Columns {
         let others: Vec<usize> = (0..count).filter(|column| *column != link).collect();
-        let Some(header) = header else { return Columns { link, names: others, email: None } };
+        let Some(header) = header else { return Columns { link, names: others, email: None, id: None } };
         let email = others.iter().copied().find(|column| header.has_word(*column, &EMAIL_WORDS));
+        let id = others.iter().copied().find(|column| header.has_word(*column, &ID_WORDS));
         let mut names = others.clone();
         names.retain(|column| Some(*column) != email && header.has_word(*column, &NAME_WORDS));
         if names.is_empty() && email.is_none() {
             names = others;
         }
-        Columns { link, names, email }
+        Columns { link, names, email, id }
     }
 
-    fn read(&self, row: &Row) -> Student {
+    fn read(&self, row: &Row) -> Submission {
         // A student may have pasted the link into another field.
         let misplaced = (0..row.cells.len()).find(|column| row.has_link(*column));
         let link = if row.has_link(self.link) { self.link } else { misplaced.unwrap_or(self.link) };
@@ -80,7 +93,10 @@ impl Columns {
             [] => email.clone().unwrap_or_else(|| format!("line {}", row.line)),
             _ => words.join(" "),
         };
-        Student { name, email, source: Source::Text(row.cell(link).to_owned()) }
+        let id = self.id.filter(|column| *column != link).map(|column| row.cell(column)).filter(|id| !id.is_empty());
+        let participant = id.and_then(|id| id.strip_prefix(PARTICIPANT));
+        let (id, lms) = (participant.or(id).map(str::to_owned), participant.map(|_| Lms::Moodle));
+        Submission { email, id, lms, ..Submission::new(name, Source::Text(row.cell(link).to_owned())) }
     }
 }
 
@@ -88,8 +104,8 @@ fn is_email(cell: &str) -> bool {
     cell.split_once('@').is_some_and(|(user, host)| !user.is_empty() && host.contains('.')) && !cell.contains(' ')
 }
 
-/// Returns a student for each row, even one without a link, so that no student goes missing.
-pub fn read(path: &Path, scenario: &str) -> Result<Vec<Student>, CliError> {
+/// Returns a student for each row, even one without a link, and the rows that name no student.
+pub fn read(path: &Path, scenario: &str) -> Result<(Vec<Submission>, Vec<Skipped>), CliError> {
     let error = |message: String| CliError::new(format!("{}: {message}", path.display()));
     let text = input::read(path).map_err(|problem| error(problem.to_string()))?;
     let rows = parse_any_dialect(&text);
@@ -97,10 +113,14 @@ pub fn read(path: &Path, scenario: &str) -> Result<Vec<Student>, CliError> {
     let link = find_link_column(&rows, count, scenario).map_err(error)?;
 
     let first_link = rows.iter().position(|row| (0..count).any(|column| row.has_link(column))).unwrap_or(0);
-    let header = rows[..first_link].iter().position(|row| row.is_header(link));
+    // Only the first row that fills the column of the links can be the header. A title leaves it empty.
+    let header = rows[..first_link].iter().position(|row| !row.cell(link).is_empty());
+    let header = header.filter(|index| rows[*index].is_header(link, &rows[first_link..]));
     let columns = Columns::new(header.map(|index| &rows[index]), count, link);
-    let first_student = header.map_or(0, |index| index + 1);
-    Ok(rows[first_student..].iter().map(|row| columns.read(row)).collect())
+    let mut skipped: Vec<Skipped> =
+        rows[..header.unwrap_or(0)].iter().map(|row| row.skip("it is above the header")).collect();
+    skipped.extend(header.map(|index| rows[index].skip("it is the header")));
+    Ok((rows[skipped.len()..].iter().map(|row| columns.read(row)).collect(), skipped))
 }
 
 /// Chooses the delimiter with which the most cells are a link and nothing else.

@@ -5,12 +5,16 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
 
 use crate::cli::destination::extension;
 use crate::cli::input;
 use crate::cli::output::{CliError, print_errors};
 use crate::cli::test::sources::is_script;
 
+use super::archive::{self, Budget, is_clutter};
+use super::download::{self, Entry, Lms};
+use super::files::{entries, has_extension};
 use super::roster;
 
 /// Short enough for any file system, in UTF-8.
@@ -24,49 +28,149 @@ pub enum Source {
     Text(String),
     /// Unlike a `PathBuf`, it can be serialized if it is not UTF-8.
     Path(OsString),
+    /// A student's files and folders in the download of a class.
+    Parts(Vec<Part>),
 }
 
-pub struct Student {
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Part {
+    pub path: OsString,
+    /// The name of a file without the prefix that the download gave it.
     pub name: String,
-    pub email: Option<String>,
-    pub source: Source,
+    /// That name without a number that may have been added to it.
+    pub first_name: Option<String>,
+}
+
+impl Source {
+    pub fn paths(&self) -> Vec<PathBuf> {
+        match self {
+            Source::Text(_) => Vec::new(),
+            Source::Path(path) => vec![path.into()],
+            Source::Parts(parts) => parts.iter().map(|part| part.path.clone().into()).collect(),
+        }
+    }
 }
 
 pub struct Submission {
     pub name: String,
     pub email: Option<String>,
+    /// The student's number in a roster or a download.
+    pub id: Option<String>,
+    /// The system that has given that number.
+    pub lms: Option<Lms>,
     /// The name in a form that is safe in a path, and that no other submission has.
     pub file_name: String,
     pub source: Source,
 }
 
+/// A row or a file that is no submission.
+pub struct Skipped {
+    pub what: String,
+    pub reason: &'static str,
+}
+
+/// Everything that the arguments name.
+#[derive(Default)]
+pub struct Class {
+    pub submissions: Vec<Submission>,
+    pub skipped: Vec<Skipped>,
+    /// The archives that hold a class, and where they are unpacked.
+    unpacked: Vec<(PathBuf, TempDir)>,
+}
+
 impl Submission {
+    pub fn new(name: String, source: Source) -> Submission {
+        Submission { name, email: None, id: None, lms: None, file_name: String::new(), source }
+    }
+}
+
+impl Class {
     /// Returns at least one submission. `scenario` is the assignment's name.
-    pub fn list(arguments: &[OsString], scenario: &str) -> Result<Vec<Submission>, CliError> {
-        let named = match arguments {
-            [path] if is_roster(path) => roster::read(Path::new(path), scenario)?,
-            _ => with_names(arguments.iter().map(expand).collect::<Result<Vec<_>, _>>()?.concat()),
-        };
+    pub fn read(arguments: &[OsString], scenario: &str) -> Result<Class, CliError> {
+        let mut class = Class::default();
+        match arguments {
+            [path] if is_roster(path) => (class.submissions, class.skipped) = roster::read(Path::new(path), scenario)?,
+            _ => {
+                let mut sources = Vec::new();
+                for argument in arguments {
+                    for source in expand(argument)? {
+                        sources.extend(class.open_download(source)?);
+                    }
+                }
+                class.submissions = by_student(sources);
+            }
+        }
         let mut seen = BTreeSet::new();
-        let repeated = named.iter().filter(|student| !seen.insert((&student.name, &student.email)));
+        let repeated =
+            class.submissions.iter().filter(|student| !seen.insert((&student.name, &student.email, &student.id)));
         for name in repeated.map(|student| &student.name).collect::<BTreeSet<_>>() {
             print_errors([&format!(
                 "warning: \"{name}\" has several submissions; each gets a row, in the order given"
             )]);
         }
         let mut taken = BTreeSet::new();
-        let to_submission = |Student { name, email, source }| Submission {
-            file_name: unique_file_name(&name, &mut taken),
-            name,
-            email,
-            source,
-        };
-        Ok(named.into_iter().map(to_submission).collect())
+        for submission in &mut class.submissions {
+            submission.file_name = unique_file_name(&submission.name, &mut taken);
+        }
+        Ok(class)
     }
 
-    pub fn path(&self) -> Option<String> {
-        if let Source::Path(path) = &self.source { Some(path.to_string_lossy().into_owned()) } else { None }
+    /// Returns the entries of a folder or an archive that holds a class, and any other source unchanged.
+    fn open_download(&mut self, source: Source) -> Result<Vec<Source>, CliError> {
+        let Source::Path(path) = &source else { return Ok(vec![source]) };
+        let mut folder = PathBuf::from(path);
+        if has_extension(&folder, &["zip"]) && archive::top_names(&folder).is_ok_and(|names| download::is_class(&names))
+        {
+            let unpacked = archive::unpack(&folder, Budget::CLASS)
+                .map_err(|error| CliError::new(format!("{}: cannot be read: {error}", folder.display())))?;
+            let archive = std::mem::replace(&mut folder, unpacked.path().to_owned());
+            self.unpacked.push((archive, unpacked));
+        }
+        let mut paths = entries(&folder).unwrap_or_default();
+        if let [only] = &paths[..]
+            && !download::is_class(&paths)
+        {
+            folder.clone_from(only);
+            paths = entries(&folder).unwrap_or_default();
+        }
+        if !download::is_class(&paths) {
+            return Ok(vec![source]);
+        }
+        for entry in folder.read_dir()?.flatten().filter(|entry| !paths.contains(&entry.path())) {
+            let reason = if is_clutter(&entry.file_name()) { "a tool has added it" } else { "it is a symbolic link" };
+            self.skipped.push(Skipped { what: entry.file_name().to_string_lossy().into_owned(), reason });
+        }
+        Ok(paths.into_iter().map(|path| Source::Path(path.into())).collect())
     }
+
+    /// Returns the first path of a submission. One that was unpacked is shown inside its archive.
+    pub fn path_of(&self, submission: &Submission) -> Option<String> {
+        let path = submission.source.paths().into_iter().next()?;
+        let inside =
+            self.unpacked.iter().find_map(|(archive, folder)| Some(archive.join(path.strip_prefix(folder).ok()?)));
+        Some(inside.unwrap_or(path).to_string_lossy().into_owned())
+    }
+}
+
+/// Joins the files that a download has for each student. Every other source is a submission of its own.
+fn by_student(sources: Vec<Source>) -> Vec<Submission> {
+    let paths: Vec<PathBuf> = sources.iter().map(|source| source.paths().pop().unwrap_or_default()).collect();
+    let mut submissions: Vec<Submission> = Vec::new();
+    for ((submission, entry), path) in with_names(sources).into_iter().zip(download::parse_names(&paths)).zip(&paths) {
+        let Some(entry) = entry else {
+            submissions.push(submission);
+            continue;
+        };
+        let part = entry.to_part(path);
+        let Entry { lms, student, id, .. } = entry;
+        let (lms, id) = (Some(lms), Some(id));
+        let known = submissions.iter_mut().find(|other| (other.lms, &other.id, &other.name) == (lms, &id, &student));
+        match known.map(|known| &mut known.source) {
+            Some(Source::Parts(parts)) => parts.push(part),
+            _ => submissions.push(Submission { id, lms, ..Submission::new(student, Source::Parts(vec![part])) }),
+        }
+    }
+    submissions
 }
 
 fn is_roster(path: &OsString) -> bool {
@@ -91,7 +195,7 @@ fn expand(argument: &OsString) -> Result<Vec<Source>, CliError> {
 }
 
 /// Names each path by the parts in which it differs from the others: `class/ana/main.js` and `class/ana.js` are `ana`.
-fn with_names(sources: Vec<Source>) -> Vec<Student> {
+fn with_names(sources: Vec<Source>) -> Vec<Submission> {
     let parts_of = |source: &Source| {
         let Source::Path(path) = source else { return None };
         let path = std::path::absolute(path).unwrap_or(path.into());
@@ -120,7 +224,7 @@ fn with_names(sources: Vec<Source>) -> Vec<Student> {
     let names = (1..)
         .zip(paths)
         .map(|(number, parts)| parts.map_or(format!("link {number}"), |parts| Vec::from(parts).join("/")));
-    names.zip(sources).map(|(name, source)| Student { name, email: None, source }).collect()
+    names.zip(sources).map(|(name, source)| Submission::new(name, source)).collect()
 }
 
 fn unique_file_name(name: &str, taken: &mut BTreeSet<String>) -> String {

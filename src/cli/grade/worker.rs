@@ -14,11 +14,12 @@ use tempfile::TempDir;
 use crate::cli::children::ProcessTree;
 use crate::cli::output::{CliError, Output};
 use crate::cli::{Exit, INCONCLUSIVE_STATUS, interrupt};
+use crate::scenario::{Code, Document};
 use crate::sim::Micros;
 
-use super::assignment::{Assignment, SerializedAssignment, Task};
+use super::assignment::{Assignment, Seeds, SerializedAssignment, Task};
 use super::challenge::Attempt;
-use super::exercise;
+use super::exercise::{self, StageResults};
 use super::mark::{Mark, Replay, Status};
 use super::submission::Source;
 
@@ -36,37 +37,45 @@ pub struct Job {
 
 #[derive(Serialize, Deserialize)]
 enum Report {
-    /// The code is about to run. The link serves if no mark follows.
-    Started(Option<Replay>),
+    /// The files of the submission that are no part of its program.
+    Unused(Vec<String>),
+    /// The code is about to run in this stage. The link serves if no mark follows.
+    Started(String, Option<Replay>),
+    /// The mark of that stage, or of a challenge.
     Finished(Mark),
 }
 
 impl Job {
     /// # Errors
     /// Fails only for a cause outside the submission, such as a full disk.
-    pub fn run_in_worker(&self, timeout: Micros) -> Result<Mark, CliError> {
+    pub fn run_in_worker(&self, timeout: Micros, stage_count: usize) -> Result<Mark, CliError> {
         let setup_error = |error: io::Error| CliError::new(format!("a worker process cannot be started: {error}"));
         let folder = TempDir::with_prefix("faultline-").map_err(setup_error)?;
         let status = wait(self.spawn(folder.path()).map_err(setup_error)?, timeout)?;
         let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap_or_default();
-        let replay = match read("stdout").lines().rev().find_map(|line| serde_json::from_str(line).ok()) {
-            Some(Report::Finished(mark)) => return Ok(mark),
-            Some(Report::Started(replay)) => replay,
-            None => None,
-        };
-        let mark = match status {
-            None => Mark::new(
-                Status::Timeout,
-                format!("Grading did not finish in {timeout}. Look for an endless loop or a flood of messages."),
-            ),
-            Some(status) if status.code() == Some(INCONCLUSIVE_STATUS.into()) => {
-                Mark::new(Status::Timeout, "A node is stuck in a built-in operation of JavaScript.")
+        let (mut marks, mut running, mut unused) = (Vec::new(), None, Vec::new());
+        for report in read("stdout").lines().filter_map(|line| serde_json::from_str(line).ok()) {
+            match report {
+                Report::Unused(files) => unused = files,
+                Report::Started(stage, replay) => running = Some((stage, replay)),
+                Report::Finished(mark) => marks.push((running.take().map(|(stage, _)| stage), mark)),
             }
-            Some(status) => {
-                Mark::new(Status::Inconclusive, format!("The worker crashed ({status}). {}", read("stderr").trim()))
+        }
+        if running.is_some() || marks.is_empty() {
+            let (stage, replay) = running.unzip();
+            marks.push((
+                stage,
+                Mark { replay: replay.flatten(), ..explain_missing_mark(status, timeout, &read("stderr")) },
+            ));
+        }
+        let mut stages = StageResults::default();
+        for (stage, mark) in marks {
+            match stage.filter(|_| stage_count > 0) {
+                Some(stage) => stages.add(&stage, mark),
+                None => return Ok(with_unused_files(mark, &unused)),
             }
-        };
-        Ok(Mark { replay, ..mark })
+        }
+        Ok(with_unused_files(stages.into_mark(stage_count), &unused))
     }
 
     fn spawn(&self, folder: &Path) -> io::Result<ProcessTree> {
@@ -79,32 +88,77 @@ impl Job {
         ProcessTree::spawn(command)
     }
 
-    fn grade(&self, Assignment { document, task }: &Assignment, out: &mut Output) -> Result<Mark, CliError> {
-        match task {
-            Task::Break { step } => {
-                Ok(Attempt::new(document, *step, &self.source.read_link(document)?)?.grade_faults())
-            }
+    /// Reports a mark, or one for each stage.
+    fn grade(&self, Assignment { document, task }: &Assignment, out: &mut Output) -> Result<(), CliError> {
+        let mark = match task {
+            Task::Break { step } => Attempt::new(document, *step, &self.source.read_link(document)?)?.grade_faults(),
             Task::Fix { step, seeds } => {
-                Attempt::new(document, *step, &self.source.read_link(document)?)?.grade_fix(*seeds)
+                Attempt::new(document, *step, &self.source.read_link(document)?)?.grade_fix(*seeds)?
             }
             Task::Write { seeds, executable: Some(name) } => {
-                exercise::grade_executable(document, &self.source.find_executable(name)?, *seeds, &self.replay_path)
-            }
-            Task::Stages { first_seed, runs } => {
-                exercise::grade_stages(document, &self.source.read_code(document)?, (*first_seed, *runs), self.threads)
+                exercise::grade_executable(document, &self.source.find_executable(name)?, *seeds, &self.replay_path)?
             }
             Task::Write { seeds, executable: None } => {
-                let start = exercise::start_with(document, &self.source.read_code(document)?, *seeds)?;
-                send(&Report::Started(exercise::link_to_start(&start)), out)?;
-                let is_starter = start.document.code == document.code;
-                let mut mark = exercise::grade_script(start, *seeds, self.threads)?;
-                if is_starter {
-                    mark.reason.insert_str(0, "This is the unchanged starter code. ");
-                }
-                Ok(mark)
+                let code = self.read_code(document, out)?;
+                self.grade_stage(document, &code, *seeds, out)?
             }
-        }
+            Task::Stages { first_seed, runs, by_stage } => {
+                let code = self.read_code(document, out)?;
+                for stage in exercise::stages(document)? {
+                    let own_count = stage.exercise.as_ref().map_or(1, |exercise| exercise.seeds);
+                    let seeds = Seeds { first: first_seed.unwrap_or(stage.seed), count: runs.unwrap_or(own_count) };
+                    let mark = self.grade_stage(&stage, &code, seeds, out)?;
+                    let is_last = mark.status != Status::Passed && !by_stage;
+                    send(&Report::Finished(mark), out)?;
+                    if is_last {
+                        break;
+                    }
+                }
+                return Ok(());
+            }
+        };
+        send(&Report::Finished(mark), out)
     }
+
+    fn read_code(&self, document: &Document, out: &mut Output) -> Result<Code, CliError> {
+        let (code, unused) = self.source.read_code(document)?;
+        send(&Report::Unused(unused), out)?;
+        Ok(code)
+    }
+
+    fn grade_stage(&self, stage: &Document, code: &Code, seeds: Seeds, out: &mut Output) -> Result<Mark, CliError> {
+        let start = exercise::start_with(stage, code, seeds)?;
+        send(&Report::Started(stage.name.clone(), exercise::link_to_start(&start)), out)?;
+        let is_starter = start.document.code == stage.code;
+        let mut mark = exercise::grade_script(start, seeds, self.threads)?;
+        if is_starter {
+            mark.reason.insert_str(0, "This is the unchanged starter code. ");
+        }
+        Ok(mark)
+    }
+}
+
+/// `status` is `None` after a timeout.
+fn explain_missing_mark(status: Option<ExitStatus>, timeout: Micros, errors: &str) -> Mark {
+    match status {
+        None => Mark::new(
+            Status::Timeout,
+            format!(
+                "Grading did not finish in {timeout}. The program may be slow or loop, or may need a longer --timeout."
+            ),
+        ),
+        Some(status) if status.code() == Some(INCONCLUSIVE_STATUS.into()) => {
+            Mark::new(Status::Timeout, "A node is stuck in a built-in operation of JavaScript.")
+        }
+        Some(status) => Mark::new(Status::Inconclusive, format!("The worker crashed ({status}). {}", errors.trim())),
+    }
+}
+
+fn with_unused_files(mut mark: Mark, files: &[String]) -> Mark {
+    if !files.is_empty() {
+        mark.ignored.push(format!("{}, which the program does not import", files.join(", ")));
+    }
+    mark
 }
 
 /// Returns the worker's exit status, or kills it after the timeout.
@@ -128,9 +182,9 @@ fn send(report: &Report, out: &mut Output) -> Result<(), CliError> {
 pub fn work(out: &mut Output) -> Result<Exit, CliError> {
     let job: Job =
         serde_json::from_reader(io::stdin().lock()).map_err(|error| CliError::new(format!("invalid job: {error}")))?;
-    let mark = match job.grade(&job.assignment.parse()?, out) {
-        Err(CliError::Messages(lines)) => Mark::new(Status::Invalid, lines.join("; ")),
+    match job.grade(&job.assignment.parse()?, out) {
+        Err(CliError::Messages(lines)) => send(&Report::Finished(Mark::new(Status::Invalid, lines.join("; "))), out)?,
         graded => graded?,
-    };
-    send(&Report::Finished(mark), out).map(|()| Exit::Success)
+    }
+    Ok(Exit::Success)
 }

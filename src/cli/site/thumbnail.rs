@@ -17,7 +17,8 @@ const MAX_FRAMES: usize = 400;
 /// Draws the lesson's first step with cards, once its first followed message has arrived. At this size, the
 /// message's label would cover the names.
 pub fn of_lesson(player: &Player, theme: Theme) -> Option<String> {
-    let is_table = |widget: &Widget| matches!(widget, Widget::Grid(_) | Widget::Lanes(_) | Widget::Bars(_));
+    let is_table =
+        |widget: &Widget| matches!(widget, Widget::Grid(_) | Widget::Lanes(_) | Widget::Bars(_) | Widget::Screens(_));
     player.state_view().first().filter(|panel| is_table(&panel.widget))?;
     let document = Rc::clone(player.timeline().document());
     let has_cards = |step: &LessonStep| step.story.iter().any(|story| story.cards.is_some());

@@ -1,44 +1,20 @@
 //! Says how far a verdict reaches: where a rule is stricter than Maelstrom's, and what a pass has not tried.
 
-use crate::model::Violation;
 use crate::scenario::NemesisFault;
 use crate::sim::printable;
-use crate::systems::maelstrom::{ConsistencyModel, Workload};
+use crate::systems::maelstrom::{Workload, what_maelstrom_does};
 
+use super::failure::Failure;
 use super::options::WorkloadOptions;
 
 const HARDER_RUNS: u32 = 40;
 const HARDER_RATE: f64 = 30.0;
 const HARDER_SECONDS: u32 = 20;
 
-/// The violations that Maelstrom does not report, by their kind and a part of their text, with what it does instead.
-const STRICTER: [(&str, &str, &str); 9] = [
-    ("missing-in-reply-to", "", "its clients ignore a message that is not a reply"),
-    ("uncommitted-offset", "", "it does not check the listed offsets"),
-    ("lost-commit", "", "it does not check the listed offsets"),
-    ("invisible-write", "", "its weak models allow a store that does not replicate"),
-    ("write-cycle", "a dirty write", "it cannot see the order of writes to a register"),
-    ("phantom-value", " read 0 from", "it may accept 0 for a missing key"),
-    ("failed-operation-visible", "", "it may not notice such a value"),
-    ("final-read-unanswered", "", "it may judge by the other nodes' reads"),
-    ("not-linearizable", "was refused", "it treats errors 20 and 22 as failures, and does not check them"),
-];
-
 impl WorkloadOptions {
     /// Returns a sentence if Maelstrom would not report a violation.
-    pub fn describe_strictness(&self, violation: &Violation) -> Option<String> {
-        let (kind, text) = (violation.kind.name(), &*violation.told);
-        let is_weak = self
-            .consistency_model()
-            .is_some_and(|model| model.strength() <= ConsistencyModel::ReadCommitted.strength());
-        let listed = STRICTER.iter().find(|(other, part, _)| *other == kind && text.contains(part));
-        let reason = match listed {
-            Some((.., reason)) => reason,
-            None if kind == "internal-inconsistency" && is_weak => {
-                "at this level, a transaction need not see its own writes"
-            }
-            None => return None,
-        };
+    pub fn describe_strictness(&self, failure: &Failure) -> Option<String> {
+        let reason = what_maelstrom_does(failure.violation().kind, &failure.operations, self.consistency_model()?)?;
         Some(format!("This rule is stricter than Maelstrom's: {reason}."))
     }
 

@@ -1,6 +1,7 @@
 //! Explains a failing run: the records that prove the violation, the node's last log lines, and a link.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
 
 use crate::cli::output::CliError;
 use crate::cli::play::{Observer, play};
@@ -9,12 +10,14 @@ use crate::model::program::ProgramEvent;
 use crate::model::{Event, Message, Record, RecordKind, Violation, World};
 use crate::scenario::{Run, SimAction};
 use crate::sim::NodeId;
+use crate::systems::maelstrom::Completion;
 use crate::systems::maelstrom::protocol::WorkloadEvent;
 use crate::timeline::Counterexample;
 
 use super::live::LiveRun;
 use super::logs::{Line, LogTails};
 use super::report::RunSummary;
+use super::unhandled::Unhandled;
 
 const MAX_LOG_LINES: usize = 10;
 /// Enough for the stack trace of an uncaught exception in Node.js.
@@ -34,6 +37,10 @@ pub struct Failure {
     pub log: Vec<Line>,
     /// The link's fragment, or `None` if the program is a process or is too large for a link.
     pub link: Option<String>,
+    /// The operations among the evidence.
+    pub operations: Vec<Rc<Completion>>,
+    /// A sentence on messages without a handler.
+    pub unhandled: Option<String>,
 }
 
 impl Failure {
@@ -50,6 +57,8 @@ impl Failure {
             evidence: lines(&collector.evidence, &run.world),
             log: lines(collector.logs.last(violation.node, log_lines), &run.world),
             link: link::read(&link::for_markdown(&fragment)).is_ok().then_some(fragment),
+            unhandled: collector.unhandled.describe(&run.world),
+            operations: collector.operations,
             counterexample,
         })
     }
@@ -73,6 +82,8 @@ impl Failure {
             evidence: lines(&collector.evidence, &live.world),
             log: lines(live.logs.last(violation.node, log_lines), &live.world),
             link: None,
+            unhandled: collector.unhandled.describe(&live.world),
+            operations: collector.operations,
         })
     }
 
@@ -95,16 +106,19 @@ struct Collector<'a> {
     replies: BTreeMap<(String, NodeId), Option<Record>>,
     logs: LogTails,
     is_program_error: bool,
+    operations: Vec<Rc<Completion>>,
+    unhandled: Unhandled,
 }
 
 impl Collector<'_> {
     fn new(violation: &Violation) -> Collector<'_> {
-        let (evidence, arrivals, replies, logs) = Default::default();
-        Collector { violation, evidence, arrivals, replies, logs, is_program_error: false }
+        let (evidence, arrivals, replies, logs, operations, unhandled) = Default::default();
+        Collector { violation, evidence, arrivals, replies, logs, is_program_error: false, operations, unhandled }
     }
 
     fn observe(&mut self, record: &Record) {
         self.logs.observe(record);
+        self.unhandled.observe(record);
         if record.node == self.violation.node && matches!(record.what, RecordKind::Arrived { .. }) {
             if self.arrivals.len() == MAX_ARRIVALS {
                 self.arrivals.pop_front();
@@ -126,6 +140,7 @@ impl Collector<'_> {
                 self.replies.insert((format!("c{}", operation.client), operation.node), None);
             }
             RecordKind::Fact(Event::Workload(WorkloadEvent::Completed(completion))) => {
+                self.operations.push(completion.clone());
                 let operation = &completion.operation;
                 let reply = self.replies.remove(&(format!("c{}", operation.client), operation.node)).flatten();
                 if completion.reply.is_none() {

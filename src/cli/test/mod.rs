@@ -12,14 +12,16 @@ pub(super) mod page;
 pub(super) mod report;
 pub(super) mod runner;
 pub(super) mod sources;
+mod stopwatch;
 mod text;
+mod unhandled;
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::rc::Rc;
 
 use crate::scenario::{Code, Document, RecordingOptions};
-use crate::sim::Value;
+use crate::sim::{Micros, Value};
 use crate::systems::maelstrom::UNKNOWN_DESTINATION;
 use crate::timeline::Moment;
 
@@ -58,6 +60,9 @@ pub struct Args {
     runs: Option<u32>,
     #[command(flatten)]
     sharding: Sharding,
+    /// For --js: the real time after which the test ends as inconclusive [default: no limit]
+    #[arg(long, value_name = "SECONDS", value_parser = parse_seconds, conflicts_with = "bin")]
+    timeout: Option<Micros>,
     /// Print the result as JSON
     #[arg(long)]
     json: bool,
@@ -95,11 +100,14 @@ pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exi
     result.advice = args.advise(&result);
     // The verdict follows the logs, so that it stays in view, and precedes the files, which take a replay each.
     args.logs.print(&result)?;
+    // An interrupted command leaves every file as it was.
+    let page_path = page_path.filter(|_| interrupt::check().is_ok());
     let printed = match args.json {
         true => out.json(&result.to_json(args.page.as_deref())),
         false => result.print(args.page.as_deref(), page_path, out),
     };
     let printed = printed.and_then(|()| out.flush());
+    interrupt::check()?;
     page_file.map_or(Ok(()), |file| page::write(&result, file))?;
     history_file.map_or(Ok(()), |file| history::write(&result, file))?;
     interrupt::check()?;
@@ -141,7 +149,7 @@ impl Args {
                 self.run(Moment { settings, ..Moment::start_of(&document::with_code(document, &program.code)?) })
             }
             (Subject::Process(_), None) if self.workload.aims() => {
-                Err(CliError::new("--nemesis: hold, delay and load need --js"))
+                Err(CliError::new("--nemesis: hold, delay, load, comeback and slow-disk need --js"))
             }
             (Subject::Process(executable), None) => {
                 let document = Rc::new(self.workload.to_document(&SERVICES)?);
@@ -157,7 +165,7 @@ impl Args {
     fn advise(&self, result: &TestResult) -> Option<String> {
         let runs = result.runs.len() as u32;
         match (&result.failure, result.exit(), &self.scenario) {
-            (Some(failure), _, None) => self.workload.describe_strictness(failure.violation()),
+            (Some(failure), _, None) => self.workload.describe_strictness(failure),
             (None, Exit::Success, None) => self.workload.describe_untried(runs, self.js.is_some()),
             (None, Exit::Success, Some(_)) if self.js.is_some() => {
                 Some(format!("Not tried: other seeds. To try harder, add --runs {}.", runs.saturating_mul(10)))
@@ -189,6 +197,7 @@ impl Args {
 
     fn run(&self, start: Moment) -> Result<TestResult, CliError> {
         let runs = self.runs.or(start.document.exercise.as_ref().map(|exercise| exercise.seeds)).unwrap_or(1);
-        runner::run(Moment { seed: self.seed.unwrap_or(start.seed), ..start }, runs, &self.sharding, !self.json)
+        let options = runner::Options { announces: !self.json, reports_progress: true, timeout: self.timeout };
+        runner::run(Moment { seed: self.seed.unwrap_or(start.seed), ..start }, runs, &self.sharding, options)
     }
 }

@@ -48,7 +48,7 @@ pub struct WorkloadOptions {
     /// The neighbors that the broadcast workload suggests: grid, line, total, tree2 (or tree), tree3 or tree4
     #[arg(long, value_name = "NAME", default_value = "grid", value_parser = parse_topology)]
     pub topology: Topology,
-    /// The faults to inject, separated by commas: partition, kill, pause; with --js also hold, delay and load, which imply --aim
+    /// The faults to inject, separated by commas: partition, kill, pause; with --js also hold, delay, load, comeback and slow-disk, which imply --aim
     #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = parse_choice::<NemesisFault>)]
     pub nemesis: Vec<NemesisFault>,
     /// Mean length of a fault, and of the gap before the next. It is shortened if fewer than 2 faults would fit
@@ -108,7 +108,7 @@ impl WorkloadOptions {
 
     pub fn aims(&self) -> bool {
         let needs_aim =
-            |fault: &NemesisFault| matches!(fault, NemesisFault::Hold | NemesisFault::Delay | NemesisFault::Load);
+            |fault: &NemesisFault| !matches!(fault, NemesisFault::Partition | NemesisFault::Kill | NemesisFault::Pause);
         self.aim || self.nemesis.iter().any(needs_aim)
     }
 
@@ -172,6 +172,11 @@ fn parse_topology(text: &str) -> Result<Topology, String> {
 fn parse_model(text: &str) -> Result<ConsistencyModel, String> {
     parse_choice(match text.trim() {
         "strong-serializable" | "strict-1SR" | "PL-SS" => "strict-serializable",
+        "PL-1" => "read-uncommitted",
+        "PL-2" => "read-committed",
+        "PL-2.99" => "repeatable-read",
+        "PL-SI" => "snapshot-isolation",
+        "PL-3" | "conflict-serializable" => "serializable",
         other => other,
     })
 }

@@ -12,13 +12,15 @@ use crate::model::Violation;
 use crate::scenario::{Run, SimAction};
 use crate::sim::{DropReason, RecordId, format_time};
 use crate::systems::maelstrom::{Statistics, statistics, warnings};
-use crate::timeline::{FaultSearch, Moment};
+use crate::timeline::{FaultSearch, Moment, describe_omission};
 
 use super::failure::Failure;
 use super::live::Recording;
 
 /// A runner that falls further behind may have caused timeouts.
 const MAX_HARMLESS_LAG: Duration = Duration::from_millis(500);
+/// A run has stalled if at least this many requests at its end did not succeed, and a tenth of all.
+const MIN_STALLED_REQUESTS: u64 = 10;
 
 /// What remains of a finished run.
 #[derive(Clone, Default)]
@@ -33,8 +35,10 @@ pub struct RunSummary {
     pub last_record: RecordId,
     /// For processes: the longest time for which the runner was behind.
     pub max_lag: Duration,
-    /// Sentences on the program's output, and on checks that had nothing to examine.
+    /// Sentences on the program's output.
     pub warnings: Vec<String>,
+    /// The checks that had nothing to examine, each with the reason.
+    pub omissions: Vec<(String, &'static str)>,
 }
 
 impl RunSummary {
@@ -43,10 +47,7 @@ impl RunSummary {
         let is_outage = |action: &SimAction| {
             matches!(action, SimAction::Kill { .. } | SimAction::Pause { .. } | SimAction::Hold { .. })
         };
-        let omissions = run
-            .checks()
-            .filter(|_| run.violations().is_empty())
-            .filter_map(|(name, _)| Some(format!("{name} was not checked, because {}.", run.check(name)?.omission()?)));
+        let omissions = run.omissions().filter(|_| run.violations().is_empty());
         RunSummary {
             seed: moment.seed,
             inconclusive: run.why_inconclusive(),
@@ -56,7 +57,8 @@ impl RunSummary {
             statistics: statistics(&run.world),
             last_record: run.world.last_record(),
             max_lag: Duration::ZERO,
-            warnings: warnings(&run.world).into_iter().chain(omissions).collect(),
+            warnings: warnings(&run.world),
+            omissions: omissions.map(|(name, reason)| (name.to_owned(), reason)).collect(),
         }
     }
 }
@@ -105,10 +107,44 @@ impl TestResult {
         let runs = if self.runs.len() == 1 { "1 run".to_owned() } else { format!("{} runs", self.runs.len()) };
         match self.reason() {
             Some(reason) => format!("{}: no violation was found in {runs}.\n{reason}", self.verdict().to_uppercase()),
+            None if self.unchecked().is_empty() => {
+                format!("PASSED: every property held in {runs} ({}).", self.held().join(", "))
+            }
             None => {
-                format!("PASSED: every property held in {runs} ({}).", self.start.document.check_names().join(", "))
+                let credit = if self.start.document.is_superseded() { "" } else { ", so this earns no credit" };
+                format!(
+                    "INCOMPLETE: {} held in {runs}, but not every property was checked{credit}.",
+                    self.held().join(", ")
+                )
             }
         }
+    }
+
+    /// Returns the properties that had nothing to examine in any run, each with the reason.
+    pub fn unchecked(&self) -> Vec<(&str, &'static str)> {
+        let Some(first) = self.runs.first().filter(|_| self.failure.is_none()) else { return Vec::new() };
+        let mut unchecked: Vec<_> = first.omissions.iter().map(|(name, reason)| (name.as_str(), *reason)).collect();
+        unchecked.retain(|(name, _)| self.runs.iter().all(|run| run.omissions.iter().any(|(other, _)| other == name)));
+        unchecked
+    }
+
+    fn held(&self) -> Vec<String> {
+        let unchecked = self.unchecked();
+        let names = self.start.document.check_names().into_iter().map(|name| name.to_string());
+        names.filter(|name| unchecked.iter().all(|(other, _)| other != name)).collect()
+    }
+
+    /// Describes the first run in which the requests stopped succeeding for good.
+    fn describe_stall(&self) -> Option<String> {
+        self.runs.iter().filter(|_| self.failure.is_none()).find_map(|run| {
+            let Statistics { operations, ok: 1.., last_success: (at, failures), .. } = run.statistics.as_ref()? else {
+                return None;
+            };
+            let (seed, at) = (run.seed, format_time(*at));
+            (*failures >= MIN_STALLED_REQUESTS.max(operations / 10)).then(|| {
+                format!("No request succeeded after {at} s with seed {seed}: the last {failures} failed or timed out.")
+            })
+        })
     }
 
     fn inconclusive_runs(&self) -> impl Iterator<Item = &RunSummary> {
@@ -143,7 +179,9 @@ impl TestResult {
 
     /// Returns the sentences that qualify the verdict.
     pub fn caveats(&self) -> Vec<String> {
-        let mut caveats = Vec::new();
+        let mut caveats: Vec<String> = self.unchecked().into_iter().map(describe_omission).collect();
+        caveats.extend(self.describe_stall());
+        caveats.extend(self.failure.iter().filter_map(|failure| failure.unhandled.clone()));
         if let (None, count @ 1..) = (&self.failure, self.unaffected_runs()) {
             let runs = if self.runs.len() == 1 { "this run".to_owned() } else { format!("{count} of these runs") };
             caveats.push(format!("No fault took effect in {runs}: no message was dropped and no node was stopped."));
@@ -195,6 +233,7 @@ impl TestResult {
             "shard": self.shard,
             "files": files,
             "properties": document.check_names(),
+            "unchecked": self.unchecked().into_iter().map(|(name, _)| name).collect::<Vec<_>>(),
             "runs": self.runs.len() + usize::from(self.failure.is_some()),
             "inconclusive": self.inconclusive_runs().count(),
             "unaffected": self.unaffected_runs(),

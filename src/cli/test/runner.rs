@@ -1,7 +1,6 @@
 //! Runs a scenario on many seeds in parallel, and shrinks the first failure, with the same result as the page's check.
-#![expect(clippy::disallowed_types, reason = "shrinking has a limit on real time")]
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
@@ -9,44 +8,66 @@ use crate::cli::output::{CliError, print_errors};
 use crate::cli::search::Sharding;
 use crate::model::Violation;
 use crate::scenario::Run;
+use crate::sim::Micros;
 use crate::timeline::{FaultSearch, Moment};
 
 use super::failure::Failure;
 use super::report::{RunSummary, TestResult};
+use super::stopwatch::Stopwatch;
 
 const SPINNER_INTERVAL: Duration = Duration::from_millis(100);
 /// In an exercise, shrinking stops this long after the start, but gets a minimum. Only a slow program reaches this limit.
 const TIME_TO_VERDICT: Duration = Duration::from_secs(25);
 const MIN_SHRINK_TIME: Duration = Duration::from_secs(4);
 
-/// With `announces`, a violation is printed to standard error before its faults are shrunk.
-pub fn run(start: Moment, runs: u32, sharding: &Sharding, announces: bool) -> Result<TestResult, CliError> {
-    let started = Instant::now();
+#[derive(Clone, Copy, Default)]
+pub struct Options {
+    /// Whether a violation is printed to standard error before its faults are shrunk.
+    pub announces: bool,
+    /// Whether a long test prints its progress if standard error is not a terminal.
+    pub reports_progress: bool,
+    pub timeout: Option<Micros>,
+}
+
+pub fn run(start: Moment, runs: u32, sharding: &Sharding, options: Options) -> Result<TestResult, CliError> {
+    let stopwatch = Stopwatch::start(options.timeout);
     require_checks(&Run::new(start.document.clone(), start.seed)?)?;
     let mut search = FaultSearch::over_seeds(&start, runs)?;
     let indices = sharding.indices(runs);
     // It counts simulated time, so that it also moves during a single run.
-    let progress = ProgressBar::new(search.until().0.saturating_mul(indices.len() as u64))
+    let length = search.until().0;
+    let progress = ProgressBar::new(length.saturating_mul(indices.len() as u64))
         .with_style(style("{bar:40} {percent}%"))
         .with_finish(ProgressFinish::AndClear);
     let mut summaries = sharding.passing_runs(&start, &indices, |start, index, is_needed| {
         let mut counted = 0;
-        let mut count =
-            |run: &Run| progress.inc(run.world.now().0 - std::mem::replace(&mut counted, run.world.now().0));
+        let mut count = |now: u64| progress.inc(now - std::mem::replace(&mut counted, now));
         let timeline = FaultSearch::over_seeds(start, runs).ok()?.complete_run(index, |run| {
-            count(run);
-            is_needed()
+            count(run.world.now().0);
+            if options.reports_progress {
+                stopwatch.report(&progress);
+            }
+            is_needed() && !stopwatch.has_expired()
         })?;
-        count(timeline.run());
+        count(length);
         Some(RunSummary::new(timeline.run(), &timeline.moment()))
     })?;
     let mut failure = None;
-    if let Some(index) = indices.get(summaries.len()) {
+    let inconclusive = |index: u32, reason: String| RunSummary {
+        seed: start.seed.wrapping_add(u64::from(index)),
+        inconclusive: Some(reason),
+        ..RunSummary::default()
+    };
+    let unfinished = indices.get(summaries.len());
+    if let (Some(index), Some(timeout), true) = (unfinished, options.timeout, stopwatch.has_expired()) {
+        summaries.push(inconclusive(*index, format!("the test reached its --timeout of {timeout}.")));
+    } else if let Some(index) = unfinished {
         progress.set_style(style("{spinner} Found a violation. Shrinking its faults…"));
         progress.enable_steady_tick(SPINNER_INTERVAL);
-        let mut is_pending = announces && start.document.nemesis.iter().any(|nemesis| !nemesis.faults.is_empty());
+        let mut is_pending =
+            options.announces && start.document.nemesis.iter().any(|nemesis| !nemesis.faults.is_empty());
         let deadline =
-            start.document.exercise.as_ref().map(|_| (started + TIME_TO_VERDICT).max(Instant::now() + MIN_SHRINK_TIME));
+            start.document.exercise.as_ref().map(|_| TIME_TO_VERDICT.max(stopwatch.elapsed() + MIN_SHRINK_TIME));
         let goes_on = |violation: &Violation| {
             if std::mem::take(&mut is_pending) {
                 let line = format!(
@@ -57,15 +78,11 @@ pub fn run(start: Moment, runs: u32, sharding: &Sharding, announces: bool) -> Re
                 );
                 progress.suspend(|| print_errors([&line]));
             }
-            deadline.is_none_or(|deadline| Instant::now() < deadline)
+            !stopwatch.has_expired() && deadline.is_none_or(|deadline| stopwatch.elapsed() < deadline)
         };
         match search.shrink(*index, goes_on) {
             Some(counterexample) => failure = Some(Failure::replay(counterexample)?),
-            None => summaries.push(RunSummary {
-                seed: start.seed.wrapping_add(u64::from(*index)),
-                inconclusive: Some("It failed once, but not when it was repeated.".to_owned()),
-                ..RunSummary::default()
-            }),
+            None => summaries.push(inconclusive(*index, "It failed once, but not when it was repeated.".to_owned())),
         }
     }
     Ok(TestResult { start, shard: sharding.label(), runs: summaries, failure, recording: None, advice: None })

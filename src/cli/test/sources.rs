@@ -122,10 +122,6 @@ fn declared_main(folder: &Path) -> Option<PathBuf> {
 
 /// Returns the only script of a folder that is neither a test nor imported by another, as the page's import does.
 fn guess_main(folder: &Path) -> Option<PathBuf> {
-    let is_test = |path: &Path| {
-        let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
-        name.split(|c: char| !c.is_alphanumeric()).any(|word| TEST_WORDS.contains(&word))
-    };
     let paths = folder.read_dir().ok()?.flatten().map(|entry| entry.path());
     let mut scripts: Vec<PathBuf> =
         paths.filter(|path| is_script(path) && !path.is_symlink() && !is_test(path)).collect();
@@ -141,6 +137,12 @@ fn guess_main(folder: &Path) -> Option<PathBuf> {
     }
     scripts.retain(|script| !imported.contains(script));
     scripts.pop().filter(|_| scripts.is_empty())
+}
+
+/// Returns whether the name of a file or a folder marks it as a test or as configuration.
+pub fn is_test(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    name.split(|c: char| !c.is_alphanumeric()).any(|word| TEST_WORDS.contains(&word))
 }
 
 /// Returns whether a file is JavaScript. Mail programs and some editors add `.txt` to its name.

@@ -84,6 +84,16 @@ impl Run {
         }
     }
 
+    /// Returns the checks that have had nothing to examine, each with the reason.
+    pub(crate) fn omissions(&self) -> impl Iterator<Item = (&str, &'static str)> {
+        self.checks.iter().filter_map(|checker| Some((checker.name(), checker.as_check()?.omission()?)))
+    }
+
+    /// Returns whether a test may end this run before the document's length.
+    pub(crate) fn ends_test(&self) -> bool {
+        self.checks.iter().filter_map(|checker| checker.as_check()).any(|check| check.ends_test())
+    }
+
     /// Names the first property that is inconclusive or not checked, with the reason.
     pub(crate) fn why_inconclusive(&self) -> Option<String> {
         let (rule, verdict) = self.verdicts().find(|(_, verdict)| verdict.overall() == OverallVerdict::Unknown)?;

@@ -45,6 +45,12 @@ pub(super) fn integer(value: &Value) -> Option<i64> {
     value.as_i64().or_else(|| value.as_f64().filter(is_whole).map(|number| number as i64))
 }
 
+/// Returns whether JSON has this number anywhere, even inside a string. It ignores signs.
+pub(super) fn has_number(json: &str, number: i64) -> bool {
+    let digits = number.unsigned_abs().to_string();
+    json.as_bytes().split(|byte| !byte.is_ascii_digit()).any(|run| run == digits.as_bytes())
+}
+
 /// Reads an array. Go writes an empty one as `null`.
 pub(super) fn array(value: &Value) -> Option<&[Value]> {
     if value.is_null() { Some(&[]) } else { value.as_array().map(Vec::as_slice) }

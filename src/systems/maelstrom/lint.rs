@@ -4,20 +4,21 @@ use std::rc::Rc;
 
 use serde_json::Value;
 
-use crate::model::World;
+use crate::model::{MessageRole, World};
 use crate::sim::SortedMap;
 
 use super::json::quote;
 use super::node::ProgramNode;
 use super::process::ProcessNode;
-use super::protocol::is_client;
+use super::protocol::{Envelope, is_client};
+use super::workload::{Clients, Workload};
 
 /// The lines of a process that are examined. These faults show early, and parsing every line again would be slow.
 const MAX_LINES: u32 = 200;
 const MIN_RETRIES: u32 = 5;
 const ENVELOPE_KEYS: [&str; 4] = ["src", "dest", "body", "id"];
 const HEADER_KEYS: [&str; 3] = ["type", "msg_id", "in_reply_to"];
-/// The one field that each reply has besides the header. A read has `messages` in a broadcast.
+/// The one field that each reply has besides the header. A read has `messages` in a broadcast, and else `value`.
 const REPLY_FIELDS: [(&str, &str); 8] = [
     ("echo_ok", "echo"),
     ("generate_ok", "id"),
@@ -39,10 +40,16 @@ pub(super) struct Lint {
     /// How often each request was sent to a peer, by its destination and its body without `msg_id`.
     requests: Rc<SortedMap<String, u32>>,
     /// Whether a peer's reply has arrived.
-    pub has_reply: bool,
+    has_reply: bool,
+    /// The fields of its replies to reads. Which one is extra depends on the workload.
+    read_fields: Vec<&'static str>,
 }
 
 impl Lint {
+    pub fn on_input(&mut self, message: &Envelope) {
+        self.has_reply |= message.role != MessageRole::Request;
+    }
+
     pub fn observe(&mut self, line: &str, is_known: impl Fn(&str) -> bool) {
         if self.lines == MAX_LINES {
             return;
@@ -57,6 +64,8 @@ impl Lint {
             extra_key(&message, |key| ENVELOPE_KEYS.contains(&key))
                 .map(|key| format!("the key {key} beside src, dest and body")),
         );
+        let id = message.get("id").filter(|id| !id.is_i64() && !id.is_u64());
+        self.reject(id.map(|id| format!("the id {}, which must be an integer or absent", quote(&id.to_string()))));
         let body = &mut message["body"];
         if is_client(&dest) {
             self.check_reply(body);
@@ -75,6 +84,12 @@ impl Lint {
         self.reject(
             body.get("msg_id").filter(|id| !id.is_number()).map(|id| format!("the msg_id {}", quote(&id.to_string()))),
         );
+        for field in ["value", "messages"] {
+            if name == "read_ok" && body.get(field).is_some() && !self.read_fields.contains(&field) {
+                self.read_fields.push(field);
+            }
+        }
+        self.reject(find_null(name, body).map(|place| format!("null {place} of {}", quote(name))));
         let has_float = name != "generate_ok" && has_float(body);
         self.reject(has_float.then(|| format!("a number such as 1.0 in {}, in place of an integer", quote(name))));
     }
@@ -87,6 +102,22 @@ impl Lint {
 
 fn extra_key(object: &Value, is_allowed: impl Fn(&str) -> bool) -> Option<String> {
     object.as_object()?.keys().find(|key| !is_allowed(key)).map(|key| format!("\"{}\"", quote(key)))
+}
+
+/// Returns where a reply has null in place of a map or an integer.
+fn find_null(name: &str, body: &Value) -> Option<String> {
+    let field = match name {
+        "poll_ok" => "msgs",
+        "list_committed_offsets_ok" => "offsets",
+        _ => return None,
+    };
+    match body.get(field)? {
+        Value::Object(values) if field == "offsets" && values.values().any(Value::is_null) => {
+            Some(format!("in the {field}"))
+        }
+        Value::Null => Some(format!("as the {field}")),
+        _ => None,
+    }
 }
 
 fn has_float(value: &Value) -> bool {
@@ -106,6 +137,14 @@ pub(crate) fn warnings(world: &World) -> Vec<String> {
     });
     let lints: Vec<(&str, &Lint)> = lints.collect();
     let mut rejected: Vec<&str> = lints.iter().flat_map(|(_, lint)| &lint.rejected).map(|what| &**what).collect();
+    let clients = world.nodes().find_map(|(_, node)| node.component::<Clients>());
+    let (extra_field, complaint) = match clients {
+        Some((_, config, ())) if config.workload == Workload::Broadcast => {
+            ("value", "the extra field \"value\" in read_ok")
+        }
+        _ => ("messages", "the extra field \"messages\" in read_ok"),
+    };
+    rejected.extend(lints.iter().any(|(_, lint)| lint.read_fields.contains(&extra_field)).then_some(complaint));
     rejected.sort_unstable();
     rejected.dedup();
     rejected.truncate(MAX_REJECTED);

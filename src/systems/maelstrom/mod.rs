@@ -15,6 +15,8 @@ pub mod protocol;
 mod services;
 mod state;
 mod stdio;
+#[cfg(not(target_arch = "wasm32"))]
+mod strictness;
 mod text_map;
 mod workload;
 
@@ -28,9 +30,11 @@ pub(crate) use process::{ProcessNode, ProcessOutput};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use stdio::{INIT_TIMEOUT, MAX_LOGGED_CHARS, MAX_QUOTED_CHARS, NO_INIT_OK, UNKNOWN_DESTINATION};
 #[cfg(not(target_arch = "wasm32"))]
+pub(crate) use strictness::what_maelstrom_does;
+#[cfg(not(target_arch = "wasm32"))]
 pub(crate) use workload::{
-    ConsistencyModel, MAX_TRANSACTION_LEN, Statistics, Topology, Workload, WorkloadConfig, expected_end, is_under_test,
-    statistics,
+    Completion, ConsistencyModel, MAX_TRANSACTION_LEN, Statistics, Topology, Workload, WorkloadConfig, expected_end,
+    is_under_test, statistics,
 };
 
 /// The kind of the node that hosts all clients.
@@ -69,6 +73,12 @@ pub(super) const SYSTEM: System = System {
         checks::raft::CHECK,
         checks::election::CHECK,
         checks::commit_rule::CHECK,
+        checks::commit_rule::BY_ENTRIES,
+        checks::evidence::CHECK,
+        checks::progress::CHECK,
+        checks::leadership::CHECK,
+        checks::local_reads::CHECK,
+        checks::leader::REACHABLE,
     ],
     view: state::VIEW,
     ..System::EMPTY

@@ -66,7 +66,11 @@ impl Component for ProcessNode {
         ProcessNode { init_line: stdio.init_line(cx.name()).into(), stdio, is_stopped: false }
     }
 
-    fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, _: Message) {}
+    fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, message: Message) {
+        if let Message::Maelstrom(message) = &message {
+            self.stdio.lint.0.on_input(message);
+        }
+    }
 
     fn on_timer(&mut self, _: &mut Context<Self>, (): ()) {}
 

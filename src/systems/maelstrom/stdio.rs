@@ -86,9 +86,7 @@ impl Stdio {
     pub fn input_line(&mut self, message: &Envelope) -> String {
         self.lines_read += 1;
         #[cfg(not(target_arch = "wasm32"))]
-        {
-            self.lint.0.has_reply |= message.role != crate::model::MessageRole::Request;
-        }
+        self.lint.0.on_input(message);
         message.to_line(self.lines_read)
     }
 

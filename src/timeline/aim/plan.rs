@@ -36,7 +36,7 @@ pub(super) struct Plan {
     pub scope: Scope,
     pub faults: Vec<Fault>,
     /// The time at which a fault that is added now starts.
-    start: Time,
+    pub start: Time,
     /// The index of the latest fault of the network.
     network: Option<usize>,
     /// The end of the latest burst of load.
@@ -73,6 +73,14 @@ impl Plan {
             return;
         }
         self.load_ends_at = if self.faults.is_empty() { Time::ZERO } else { self.start + length };
+        self.change_load(|rate| (libm::ceil(rate * factor), rate), length, world);
+    }
+
+    /// Sets the clients' rates. From a present rate, `rates` derives that for the time and that afterward.
+    pub fn change_load(&mut self, rates: impl Fn(f64) -> (f64, f64), length: Micros, world: &World) {
+        if !self.faults.is_empty() && self.start + length >= self.scope.until {
+            return;
+        }
         let is_client = |kind| find_kind(kind).is_some_and(|kind| kind.glyph == Glyph::Client);
         for (id, node) in world.nodes().filter(|(_, node)| is_client(node.kind)) {
             let Some(Value::Number(rate)) = node.get(RATE) else { continue };
@@ -81,7 +89,21 @@ impl Plan {
                 field: RATE.to_owned(),
                 value: Value::Number(rate),
             };
-            self.add(length, vec![set(libm::ceil(rate * factor))], vec![set(rate)]);
+            let (during, after) = rates(rate);
+            self.add(length, vec![set(during)], vec![set(after)]);
+        }
+    }
+
+    /// Starts a fault that lasts until [`Plan::end`] is called with the index that this returns.
+    pub fn begin(&mut self, action: SimAction, world: &World) -> Option<usize> {
+        let repair = action.repair(world)?;
+        self.add(Micros(self.scope.until.0), vec![action], vec![repair]);
+        Some(self.faults.len() - 1)
+    }
+
+    pub fn end(&mut self, index: usize) {
+        if let Some(repair) = self.faults[index].last_mut() {
+            repair.at = self.start.min(self.scope.until);
         }
     }
 
@@ -199,7 +221,7 @@ impl Plan {
             + self.scope.nodes.iter().filter(is_starting).count()
     }
 
-    fn name(&self, id: NodeId) -> String {
+    pub fn name(&self, id: NodeId) -> String {
         self.scope.nodes.iter().find(|(other, _)| *other == id).map(|(_, name)| name.clone()).unwrap_or_default()
     }
 

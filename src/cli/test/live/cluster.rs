@@ -157,7 +157,7 @@ impl Observer for Cluster<'_> {
                     WorkloadEvent::Invoked(operation) => self.operations += u64::from(!operation.request.is_setup()),
                     WorkloadEvent::Recovering => self.phase = Phase::Recovering,
                     WorkloadEvent::Finished => self.phase = Phase::Finished,
-                    WorkloadEvent::Completed(_) | WorkloadEvent::FinalReads => {}
+                    WorkloadEvent::Completed(_) | WorkloadEvent::FinalReads | WorkloadEvent::FinalOperations => {}
                 },
                 _ => {}
             }

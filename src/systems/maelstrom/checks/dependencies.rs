@@ -23,7 +23,6 @@ const ANOMALIES: [(ConsistencyModel, ViolationKind); 5] = [
     (ConsistencyModel::RepeatableRead, ViolationKind::new("anti-dependency-cycle")),
     (ConsistencyModel::StrictSerializable, ViolationKind::new("real-time-cycle")),
 ];
-const MAX_DESCRIBED_STEPS: usize = 4;
 
 /// Why one transaction must precede another. The numbers are keys.
 #[derive(Clone, Copy)]
@@ -288,7 +287,7 @@ pub(super) fn check_cycles(history: &Transactions, env: &Env) -> Checked {
         let Some(cycle) = find_cycle(history, &versions, model) else { continue };
         let name = name_of(&cycle, history, model);
         let mut sentences = vec![tr!("{} transactions must each precede the next, in a cycle ({name}).", cycle.len())];
-        for (number, (index, dependency)) in (1..=MAX_DESCRIBED_STEPS).zip(&cycle) {
+        for (number, (index, dependency)) in (1..).zip(&cycle) {
             let (transaction, next) = (history.get(*index).describe(env), number % cycle.len() + 1);
             sentences.push(match dependency {
                 Dependency::Read(key) => {

@@ -7,8 +7,8 @@ use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, Time, format_time};
 use super::leader::connected_majority;
 use super::reports::Report;
 
-const NO_LEADER: ViolationKind = ViolationKind::new("no-leader");
-const UNSTABLE_LEADER: ViolationKind = ViolationKind::new("unstable-leader");
+pub(super) const NO_LEADER: ViolationKind = ViolationKind::new("no-leader");
+pub(super) const UNSTABLE_LEADER: ViolationKind = ViolationKind::new("unstable-leader");
 
 const DEADLINE: Micros = Micros::secs(5);
 /// The leaders that may be elected between a fault and the deadline. A late message can cause an election.
@@ -92,7 +92,7 @@ impl Check for Election {
             Some(_) if count > MAX_LEADERS => (
                 UNSTABLE_LEADER,
                 tr!(
-                    "{names} have elected {count} leaders since {since} s, without a fault. A leader's heartbeats must reset the election timers (§5.2)."
+                    "{names} have elected {count} leaders since {since} s, without a fault. A leader may send no heartbeats, or they may not reset the election timers (§5.2)."
                 ),
             ),
             Some(_) => return,

@@ -1,7 +1,7 @@
 //! No term has two leaders, terms do not decrease, and nodes that can elect a leader do so.
 
 use crate::common::check_support::{is_reliable, is_working};
-use crate::model::{CheckKind, Node, ViolationKind, World};
+use crate::model::{CheckKind, ViolationKind, World};
 use crate::sim::{BlockList, MemoryUsage, NodeId, SortedMap, Status, format_time};
 use crate::systems::maelstrom::text_map::{Entry, TextMap};
 use crate::systems::maelstrom::workload::{Completion, Outcome, Reply, Workload, is_under_test};
@@ -22,6 +22,42 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     promise: "No term has two leaders, no node's term decreases, a majority replaces an unreachable leader, and all nodes finally agree.",
     make: || Monitor::boxed(CHECK, Needs::FinalReads, Box::<OneLeader>::default()),
 };
+
+pub(crate) const REACHABLE: CheckKind = CheckKind {
+    name: "reachable-leader",
+    brief: "a majority names one of its own",
+    promise: "Once a majority has been connected for the workload's failover time, it names no leader outside it.",
+    make: || Monitor::boxed(REACHABLE, Needs::End, Box::new(ReachableLeader)),
+};
+
+/// It rules out leaders that take turns by the clock, without regard to failures.
+#[derive(Clone)]
+struct ReachableLeader;
+
+impl Rule for ReachableLeader {
+    fn on_completed(&mut self, completion: &Completion, call: Call, env: &Env) -> Checked {
+        let Outcome::Ok(Reply::Leader { leader: Some(name), .. }) = &completion.outcome else { return Ok(()) };
+        if completion.operation.at < env.faults.changed_at + env.config.failover_time || has_impaired_node(env.world) {
+            return Ok(());
+        }
+        let Some(majority) = connected_majority(env.world, call.node) else { return Ok(()) };
+        if majority.iter().any(|id| env.world.released_name(*id) == &**name) {
+            return Ok(());
+        }
+        violation(NO_FAILOVER, describe_missing_leader(completion, &majority, env), &[call])
+    }
+}
+
+/// A node with a gray failure or a full disk can still send heartbeats.
+fn has_impaired_node(world: &World) -> bool {
+    world.nodes().any(|(_, node)| node.status == Status::Up && !is_working(node))
+}
+
+fn describe_missing_leader(completion: &Completion, majority: &[NodeId], env: &Env) -> String {
+    let names: Vec<&str> = majority.iter().map(|id| env.world.name(*id)).collect();
+    let (reply, names, since) = (env.describe(completion), names.join(", "), format_time(env.faults.changed_at));
+    tr!("{reply} Expected a leader among {names}, which have been a connected majority since {since} s.")
+}
 
 /// The replies of one node.
 #[derive(Clone, Copy, Default)]
@@ -73,20 +109,14 @@ impl View {
     fn check_progress(&self, leader: Option<NodeId>, completion: &Completion, call: Call, env: &Env) -> Checked {
         let (since, limit) = (env.faults.changed_at, env.config.failover_time);
         let (kind, limit) = if leader.is_some() { (NO_FAILOVER, limit) } else { (NO_LEADER, limit + limit) };
-        // A node with a gray failure or a full disk can still send heartbeats.
-        let is_impaired = |node: &Node| node.status == Status::Up && !is_working(node);
-        if completion.operation.at < since + limit || env.world.nodes().any(|(_, node)| is_impaired(node)) {
+        if completion.operation.at < since + limit || has_impaired_node(env.world) {
             return Ok(());
         }
         let Some(majority) = connected_majority(env.world, call.node) else { return Ok(()) };
         if self.last_leader.is_some_and(|(leader, named)| named.at >= since && majority.contains(&leader)) {
             return Ok(());
         }
-        let names: Vec<&str> = majority.iter().map(|id| env.world.name(*id)).collect();
-        let (reply, names, since) = (env.describe(completion), names.join(", "), format_time(since));
-        let text =
-            tr!("{reply} Expected a leader among {names}, which have been a connected majority since {since} s.");
-        violation(kind, text, &[call])
+        violation(kind, describe_missing_leader(completion, &majority, env), &[call])
     }
 }
 

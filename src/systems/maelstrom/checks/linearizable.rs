@@ -12,6 +12,8 @@ use super::monitor::Monitor;
 use super::rule::{Call, Checked, Env, Finding, Rule, violation};
 
 const CHECK_INTERVAL: Micros = Micros::ms(250);
+/// The failed writes that are tried as the cause of a violation.
+const MAX_EXPLANATIONS: usize = 16;
 
 pub(crate) const CHECK: CheckKind = CheckKind {
     name: Workload::LinKv.check_name(),
@@ -91,21 +93,63 @@ fn decide(events: &[KeyEvent]) -> Result<Verdict, String> {
 }
 
 fn report(key: u32, events: &[KeyEvent], found: &linear::Violation, env: &Env) -> Checked {
-    let event_of = |op: &linear::DisplayedOp| &events[op.returned.unwrap_or(op.called) as usize - 1];
-    let mut calls: Vec<Call> = found.operations.iter().map(|op| event_of(op).call).collect();
+    let position_of = |op: &linear::DisplayedOp| op.returned.unwrap_or(op.called) as usize - 1;
     let Some(stuck) = found.operations.get(found.stuck) else {
+        let calls: Vec<Call> = found.operations.iter().map(|op| events[position_of(op)].call).collect();
         return violation(NOT_LINEARIZABLE, found.told.clone(), &calls);
     };
-    calls.swap(0, found.stuck);
+    // What came later does not matter, so the last result in the evidence is the one that does not fit.
+    let end = position_of(stuck);
+    let mut calls = vec![events[end].call];
+    for op in &found.operations {
+        calls.push(events[if position_of(op) <= end { position_of(op) } else { op.called as usize - 1 }].call);
+    }
     let possible = found.describe_possible_states().map_or(String::new(), |possible| format!("; {possible}"));
     let (result, place) = (&stuck.what, env.place(&calls[0]));
-    let text = match event_of(stuck) {
+    let mut sentences = vec![match events[end] {
         KeyEvent { is_mismatch: true, from: Some(from), .. } => {
             tr!("Key {key}: a cas from {from} was refused {place}, but the value had to be {from} then.")
         }
+        KeyEvent { value: None, .. } => tr!("Key {key}: a read {place} found no value, although one had been written."),
         _ => tr!("Key {key}: “{result}” {place} fits no order consistent with real time{possible}."),
+    }];
+    if let Some(failed) = find_failed_write_that_explains(events, end) {
+        let (value, place) = (failed.value.unwrap_or_default(), env.place(&failed.call));
+        sentences.push(tr!(
+            "It would fit if the write of {value} that failed {place} had taken effect. An operation that gets a definite error must have no effect."
+        ));
+        calls.push(failed.call);
+    }
+    if let Some(old) = find_older_write(&events[..end], &events[end]) {
+        let place = env.place(&old.call);
+        sentences.push(tr!(
+            "That value was written {place}, so the node may have used old state, or a later write may be lost."
+        ));
+    }
+    violation(NOT_LINEARIZABLE, sentences.join(" "), &calls)
+}
+
+/// Returns the failure of a write with whose effect the history would be linearizable up to the event at `end`.
+fn find_failed_write_that_explains(events: &[KeyEvent], end: usize) -> Option<&KeyEvent> {
+    let is_candidate = |event: &&KeyEvent| {
+        event.kind == EventType::Fail && event.value.is_some() && event.call.invoked < events[end].call.completed[1]
     };
-    violation(NOT_LINEARIZABLE, text, &calls)
+    events.iter().rev().filter(is_candidate).take(MAX_EXPLANATIONS).find(|failed| {
+        let mut changed = events[..=end].to_vec();
+        changed.retain(|event| event.call.invoked != failed.call.invoked || event.kind == EventType::Invoke);
+        // Its client went on, so the write that stays pending needs another.
+        for event in changed.iter_mut().filter(|event| event.call.invoked == failed.call.invoked) {
+            event.client = u32::MAX;
+        }
+        matches!(decide(&changed), Ok(Verdict::Holds))
+    })
+}
+
+/// Returns the last successful write of the value that an operation observed.
+fn find_older_write<'a>(events: &'a [KeyEvent], observer: &KeyEvent) -> Option<&'a KeyEvent> {
+    let observed = observer.from.map(i64::from).or(observer.value).filter(|_| !observer.is_mismatch)?;
+    let is_write = |event: &KeyEvent| event.kind == EventType::Ok && event.name != "read" && !event.is_mismatch;
+    events.iter().rfind(|event| is_write(event) && event.value == Some(observed))
 }
 
 impl Rule for LinearizableKeys {

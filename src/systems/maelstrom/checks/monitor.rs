@@ -5,11 +5,9 @@ use std::rc::Rc;
 use crate::js::StopCause;
 use crate::model::program::ProgramEvent;
 use crate::model::{
-    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, OpPhase, Record, RecordKind, Violation,
-    ViolationKind, World,
+    Check, CheckKind, Event, Inconclusive, LimitTracker, OpPhase, Record, RecordKind, Violation, ViolationKind, World,
 };
 use crate::sim::{CompactSort, MemoryUsage, NodeId, RecordId, SortedMap, Time};
-use crate::systems::maelstrom::json::quote;
 use crate::systems::maelstrom::workload::{
     Clients, Completion, FINISHED, OPERATION_OK, WorkloadConfig, WorkloadEvent, is_under_test,
 };
@@ -21,7 +19,6 @@ const FINAL_READ_UNANSWERED: ViolationKind = ViolationKind::new("final-read-unan
 
 /// The number of operations after which a check stops, and is inconclusive.
 const MAX_OPERATIONS: u32 = 2_000_000;
-const NO_HANDLER: &str = "has no handler for ";
 const WRONG_WORKLOAD: &str = "the clients ran a workload that this check does not apply to";
 
 /// What a rule needs for a verdict.
@@ -49,8 +46,6 @@ pub(super) struct Monitor {
     clients: Option<NodeId>,
     faults: Faults,
     limit: LimitTracker,
-    /// The first complaint of `faultline/node` about a message without a handler. It is the likely cause of a violation.
-    unhandled: Option<Rc<str>>,
 }
 
 #[derive(Clone)]
@@ -66,17 +61,6 @@ struct History {
 
 fn is_final_success(completion: &Completion) -> bool {
     completion.operation.is_final && completion.phase() == OpPhase::Ok
-}
-
-/// Returns the type of message for which a log line or an error reply says that there is no handler.
-fn unhandled_type(record: &Record) -> Option<Rc<str>> {
-    let text: &str = match &record.what {
-        RecordKind::Fact(Event::Program(ProgramEvent::Logged { text, .. })) => text,
-        RecordKind::Sent { message: Message::Maelstrom(message), .. } if message.name == "error" => &message.body,
-        _ => return None,
-    };
-    let name = text.split_once(NO_HANDLER)?.1.split(['"', '\\']).find(|part| !part.is_empty())?;
-    Some(quote(name).into())
 }
 
 fn require_recovery(env: &Env) -> Checked {
@@ -108,7 +92,7 @@ impl History {
                 rule.on_completed(completion, call, env)?;
                 if operation.is_final && self.needs == Needs::FinalReads { require_recovery(env) } else { Ok(()) }
             }
-            WorkloadEvent::Recovering | WorkloadEvent::FinalReads => Ok(()),
+            WorkloadEvent::Recovering | WorkloadEvent::FinalReads | WorkloadEvent::FinalOperations => Ok(()),
             WorkloadEvent::Finished => {
                 if self.needs == Needs::FinalReads {
                     self.require_final_reads(env)?;
@@ -164,7 +148,6 @@ impl Monitor {
             clients: None,
             faults: Faults::default(),
             limit: LimitTracker::default(),
-            unhandled: None,
         }
     }
 
@@ -196,10 +179,6 @@ impl Monitor {
                 evidence.retain(|id| *id != RecordId::default());
                 evidence.compact_sort();
                 evidence.dedup();
-                let text = match &self.unhandled {
-                    Some(name) if !text.contains(NO_HANDLER) => tr!("{text} A node had no handler for “{name}”."),
-                    _ => text,
-                };
                 let (check, told) = (self.kind.name.into(), text.into());
                 violations.push(Violation { check, kind, at, record, node, told, evidence });
                 self.rule = None;
@@ -249,7 +228,6 @@ impl Check for Monitor {
             }
             _ => {
                 self.faults.observe(record, self.clients);
-                self.unhandled = self.unhandled.take().or_else(|| unhandled_type(record));
                 return rule.on_record(record);
             }
         };

@@ -4,11 +4,11 @@
 use std::rc::Rc;
 
 use crate::model::{Check, CheckKind, Record, RecordKind, Violation, ViolationKind, World};
-use crate::sim::{BlockList, CompactSort, MemoryUsage, NodeId, RecordId, SortedMap, Time, format_time};
+use crate::sim::{BlockList, MemoryUsage, NodeId, RecordId, SortedMap};
 use crate::systems::maelstrom::json::quote;
-use crate::systems::maelstrom::workload::is_under_test;
 
-use super::reports::{FORMS, Report};
+use super::causes::{Causes, Clues, Finding, Source, describe};
+use super::reports::{FORMS, NO_REPORTS, Report, is_program, violation_at};
 
 const TWO_LEADERS: ViolationKind = ViolationKind::new("two-leaders");
 const DIFFERENT_ENTRIES: ViolationKind = ViolationKind::new("different-entries");
@@ -29,14 +29,6 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     make: || Box::<RaftSafety>::default(),
 };
 
-/// The position of a report in the run.
-#[derive(Clone, Copy)]
-struct Source {
-    node: NodeId,
-    at: Time,
-    records: [RecordId; 2],
-}
-
 #[derive(Clone)]
 struct Applied {
     source: Source,
@@ -53,13 +45,10 @@ struct RaftSafety {
     entries: BlockList<Option<Applied>>,
     /// The last index that each node has applied since it started.
     last_applied: SortedMap<NodeId, (usize, Source)>,
-    last_crash: Option<Source>,
+    clues: Clues,
     sent: SortedMap<NodeId, u64>,
     is_violated: bool,
 }
-
-/// A violation's kind, its text, and the earlier events that prove it.
-type Finding = (ViolationKind, String, Vec<Source>);
 
 impl RaftSafety {
     fn on_leader(&mut self, term: i64, source: Source, world: &World) -> Result<(), Finding> {
@@ -68,15 +57,10 @@ impl RaftSafety {
             return Ok(());
         }
         let (earlier, later) = (describe(&first, world), describe(&source, world));
-        let mut text = tr!(
-            "Election Safety (§5.2): {earlier} and {later} both became the leader of term {term}. A node may vote once per term, and a candidate may count only votes for its current term."
-        );
+        let text = tr!("Election Safety (§5.2): {earlier} and {later} both became the leader of term {term}.");
         let previous = self.leaders.iter().rfind(|(other, _)| **other < term).map(|(_, leader)| leader.at);
-        let crash = self.last_crash.filter(|crash| Some(crash.at) >= previous);
-        if let Some(crash) = &crash {
-            text = tr!("{text} A vote must also survive a crash, such as that of {}.", describe(crash, world));
-        }
-        Err((TWO_LEADERS, text, [first].into_iter().chain(crash).collect()))
+        let causes = self.clues.explain_two_leaders(previous, world);
+        Err(causes.into_finding(TWO_LEADERS, &text, first))
     }
 
     /// Checks that a new leader's log can hold the last entry that was committed in an earlier term.
@@ -86,23 +70,9 @@ impl RaftSafety {
         let (leader, earlier, entry_term) =
             (describe(&source, world), describe(&applied.source, world), applied.entry_term);
         let text = tr!(
-            "{leader} became the leader with a log that ends in term {last_term}, although {earlier} applied an entry of term {entry_term}."
+            "Leader Completeness (§5.4): {leader} became the leader with a log that ends in term {last_term}, although {earlier} applied an entry of term {entry_term}."
         );
-        let (rule, crash) = self.explain_incomplete_leader(world);
-        Err((INCOMPLETE_LEADER, format!("{text} {rule}"), [applied.source].into_iter().chain(crash).collect()))
-    }
-
-    fn explain_incomplete_leader(&self, world: &World) -> (String, Option<Source>) {
-        let text = match &self.last_crash {
-            Some(crash) => tr!(
-                "The later leader lacked a committed entry (Leader Completeness, §5.4). Check the comparison of logs in a vote, and that an entry is durable before it is acknowledged: {} was a crash.",
-                describe(crash, world)
-            ),
-            None => tr!(
-                "The later leader lacked a committed entry (Leader Completeness, §5.4). Commit only what a majority has, and vote only for a log that is at least as up to date."
-            ),
-        };
-        (text, self.last_crash)
+        Err(self.clues.explain_lost_entry(world).into_finding(INCOMPLETE_LEADER, &text, applied.source))
     }
 
     fn on_applied(&mut self, index: usize, applied: Applied, world: &World) -> Result<(), Finding> {
@@ -127,34 +97,31 @@ impl RaftSafety {
         let text = tr!(
             "State Machine Safety (§5.4.3): at index {index}, {earlier} applied {one}, and {later} applied {other}."
         );
-        let (rule, crash) = self.broken_rule(first, &applied, world);
-        Err((DIFFERENT_ENTRIES, format!("{text} {rule}"), [first.source].into_iter().chain(crash).collect()))
+        Err(self.explain_different_entries(first, &applied, world).into_finding(DIFFERENT_ENTRIES, &text, first.source))
     }
 
-    /// Explains how two entries came to share an index. Also returns a crash that may have been the cause.
-    fn broken_rule(&self, first: &Applied, second: &Applied, world: &World) -> (String, Option<Source>) {
+    fn explain_different_entries(&self, first: &Applied, second: &Applied, world: &World) -> Causes {
         let (term, old, new) = (first.term, first.entry_term, second.entry_term);
         let has_own_entry = self.entries.iter(0).flatten().any(|applied| applied.entry_term == term);
         let is_leader = |applied: &Applied| {
             self.leaders.get(&applied.term).is_some_and(|leader| leader.node == applied.source.node)
         };
-        let follower =
-            [first, second].into_iter().find(|applied| !is_leader(applied) && self.leaders.contains_key(&applied.term));
-        let rule = if old == new {
-            tr!("Both are from term {old}, so a log has an entry at the wrong index (Log Matching, §5.3).")
-        } else if is_leader(first) && old < new && new < term && !has_own_entry {
-            tr!(
-                "The leader of term {term} committed an entry of term {old}, which a later leader could still overwrite. Count replicas only for entries of the current term (§5.4.2, Figure 8)."
-            )
-        } else if let Some(follower) = follower {
-            tr!(
-                "{} was a follower, and may apply only its leader's committed entries. Compare the term of the preceding entry, and commit no further than the matching entries reach (§5.3).",
+        let mut causes = self.clues.explain_lost_entry(world);
+        if old == new {
+            causes.prepend(tr!("Both are from term {old}, so a log may have an entry at the wrong index (§5.3)."));
+        }
+        if let Some(follower) = [first, second].into_iter().find(|applied| !is_leader(applied)) {
+            causes.prepend(tr!(
+                "{} was a follower, and may have kept a conflicting entry, or committed beyond those that matched the leader's (§5.3).",
                 world.name(follower.source.node)
-            )
-        } else {
-            return self.explain_incomplete_leader(world);
-        };
-        (rule, None)
+            ));
+        }
+        if is_leader(first) && old < new && new < term && !has_own_entry {
+            causes.prepend(tr!(
+                "The leader of term {term} committed an entry of term {old} without one of its own, so it may count replicas for entries of earlier terms (§5.4.2, Figure 8)."
+            ));
+        }
+        causes
     }
 
     fn on_sent(&mut self, source: Source, world: &World) -> Result<(), Finding> {
@@ -164,7 +131,7 @@ impl RaftSafety {
             return Ok(());
         }
         let text = tr!(
-            "{} had sent {sent} messages, more than {MAX_MESSAGE_RATE} per second. Look for a reply that causes a request that gets the same reply.",
+            "{} had sent {sent} messages, more than {MAX_MESSAGE_RATE} per second. A reply may be causing a request that gets the same reply.",
             describe(&source, world)
         );
         Err((MESSAGE_FLOOD, text, Vec::new()))
@@ -172,12 +139,9 @@ impl RaftSafety {
 
     fn check(&mut self, record: &Record, world: &World) -> Result<(), Finding> {
         let source = Source { node: record.node, at: record.at, records: [record.cause, record.id] };
-        let is_program = || world.node(record.node).is_some_and(|node| is_under_test(node.kind));
+        self.clues.observe(source, record, &self.leaders);
         match (&record.what, Report::of(record)) {
-            (RecordKind::Sent { .. }, _) if is_program() => return self.on_sent(source, world),
-            (RecordKind::Crashed { .. }, _) => {
-                self.last_crash = Some(Source { records: [record.id; 2], ..source });
-            }
+            (RecordKind::Sent { .. }, _) if is_program(world, record.node) => return self.on_sent(source, world),
             (RecordKind::Booted, _) => _ = self.last_applied.remove(&record.node),
             (_, Some(Report::Leader { term, last_term })) => {
                 self.on_leader(term, source, world)?;
@@ -194,10 +158,6 @@ impl RaftSafety {
         }
         Ok(())
     }
-}
-
-fn describe(source: &Source, world: &World) -> String {
-    tr!("{} at {} s", world.name(source.node), format_time(source.at))
 }
 
 impl Check for RaftSafety {
@@ -220,15 +180,12 @@ impl Check for RaftSafety {
         let Err((kind, text, sources)) = self.check(record, world) else { return };
         let mut evidence: Vec<RecordId> = sources.iter().flat_map(|source| source.records).collect();
         evidence.extend([record.cause, record.id]);
-        evidence.compact_sort();
-        evidence.dedup();
-        let (check, told) = (CHECK.name.into(), text.into());
-        violations.push(Violation { check, kind, at: record.at, record: record.id, node: record.node, told, evidence });
+        violations.push(violation_at(record, CHECK.name, kind, text, evidence));
         self.is_violated = true;
     }
 
     fn omission(&self) -> Option<&'static str> {
-        (self.leaders.is_empty() && self.entries.is_empty()).then_some("no node has reported a leader or an entry")
+        (self.leaders.is_empty() && self.entries.is_empty()).then_some(NO_REPORTS)
     }
 
     fn weigh(&self, usage: &mut MemoryUsage) {

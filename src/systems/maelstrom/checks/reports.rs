@@ -6,10 +6,13 @@ use std::rc::Rc;
 use serde_json::Value;
 
 use crate::model::program::ProgramEvent;
-use crate::model::{Event, Record, RecordKind};
+use crate::model::{Event, Record, RecordKind, Violation, ViolationKind, World};
+use crate::sim::{CompactSort, NodeId, RecordId};
 use crate::systems::maelstrom::json::{integer, quote};
+use crate::systems::maelstrom::workload::is_under_test;
 
 pub(super) const FORMS: &str = r#"{type: "leader", term} or {type: "apply", term, index, entry: {term, …}}"#;
+pub(super) const NO_REPORTS: &str = "no node has reported a leader or an entry";
 const MAX_INDEX: i64 = 100_000;
 
 pub(super) enum Report {
@@ -53,4 +56,26 @@ fn parse_applied(fields: &Value) -> Option<Report> {
         entry_term: integer(&fields["entry"]["term"])?,
         entry: fields["entry"].to_string().into(),
     })
+}
+
+pub(super) fn is_program(world: &World, id: NodeId) -> bool {
+    world.node(id).is_some_and(|node| is_under_test(node.kind))
+}
+
+/// Returns the size of a majority of the nodes under test.
+pub(super) fn majority(world: &World) -> usize {
+    world.nodes().filter(|(_, node)| is_under_test(node.kind)).count() / 2 + 1
+}
+
+pub(super) fn violation_at(
+    record: &Record,
+    check: &str,
+    kind: ViolationKind,
+    text: String,
+    mut evidence: Vec<RecordId>,
+) -> Violation {
+    evidence.compact_sort();
+    evidence.dedup();
+    let (check, told) = (check.into(), text.into());
+    Violation { check, kind, at: record.at, record: record.id, node: record.node, told, evidence }
 }

@@ -68,12 +68,19 @@ impl Transaction {
         last_write(self.ops(), key).is_some()
     }
 
+    /// A list that was read is shown by its last element.
     pub fn describe(&self, env: &Env) -> String {
-        format!(
-            "{} {}",
-            MicroOp::to_json(self.ops(), env.config.workload == Workload::TxnListAppend),
-            env.place(&self.call)
-        )
+        let has_lists = env.config.workload == Workload::TxnListAppend;
+        let describe_op = |op: &MicroOp| {
+            let value = match (op.value, has_lists && !op.is_write) {
+                (Some(last), true) => format!("[…,{last}]"),
+                (None, true) if self.has_committed() => "[]".to_owned(),
+                (value, _) => serde_json::Value::from(value).to_string(),
+            };
+            format!("[\"{}\",{},{value}]", op.function(has_lists), op.key)
+        };
+        let ops: Vec<String> = self.ops().iter().map(describe_op).collect();
+        format!("[{}] {}", ops.join(","), env.place(&self.call))
     }
 }
 

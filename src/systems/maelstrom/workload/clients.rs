@@ -1,5 +1,7 @@
 //! The component that hosts all clients.
 
+mod final_operations;
+
 use std::rc::Rc;
 
 use crate::common::{log_unexpected_message, schedule_poisson};
@@ -7,7 +9,7 @@ use crate::model::program::literal;
 use crate::model::{
     ComponentKind, Event, Family, FixedSetting, Glyph, KindInfo, Message, Metric, OpPhase, SystemEvent,
 };
-use crate::sim::{Appearance, Component, Context, MemoryUsage, Micros, Naming, NodeId, Time, Work};
+use crate::sim::{Appearance, Component, Context, MemoryUsage, Micros, Naming, NodeId, SkipIfDefault, Time, Work};
 use crate::systems::maelstrom::WORKLOAD_KIND;
 use crate::systems::maelstrom::json::{integer, quote};
 use crate::systems::maelstrom::protocol::{Envelope, INIT_CLIENT};
@@ -26,6 +28,7 @@ pub(crate) const KIND: KindInfo = KindInfo::of::<Clients>().for_code(Naming::Sin
     FixedSetting::startup("consistency_model"),
     FixedSetting::startup("key_count"),
     FixedSetting::startup("repeats_values"),
+    FixedSetting::startup("final_operations"),
 ]);
 
 /// During a fault, a new client takes over from one that has waited this long, so that the fault is still tested.
@@ -43,6 +46,7 @@ pub(crate) enum Timer {
     FinalReads,
     /// The index of a client.
     RetryFinalRead(usize),
+    FinalOperation,
 }
 
 #[derive(Clone, Copy, PartialEq, Hash)]
@@ -52,6 +56,7 @@ enum Phase {
     /// The last operations are in flight, which are the final reads if the workload has any.
     Finishing,
     Finished,
+    FinalOperations,
 }
 
 #[derive(Clone, Default, Hash)]
@@ -84,6 +89,7 @@ pub(crate) struct Clients {
     generator: Generator,
     logs: Logs,
     pub meter: Meter,
+    final_successes: SkipIfDefault<u32>,
 }
 
 impl Clients {
@@ -171,6 +177,7 @@ impl Clients {
         }
         match index {
             Some(index) if operation.is_final => self.continue_final_read(cx, index, &completion.outcome),
+            _ if self.phase == Phase::FinalOperations => self.continue_final_operations(cx, &completion),
             _ if self.phase == Phase::Running && self.backlog > 0 => self.send_backlog(cx),
             _ if self.phase == Phase::Recovering => self.set_up_nodes(cx, None),
             _ => {}
@@ -257,6 +264,7 @@ impl Component for Clients {
             generator: Generator::new(config),
             logs: Logs::default(),
             meter: Meter::default(),
+            final_successes: SkipIfDefault(0),
         }
     }
 
@@ -291,6 +299,8 @@ impl Component for Clients {
                 let operation = self.pending.swap_remove(index);
                 self.complete(cx, Completion { operation, outcome: Outcome::TimedOut, reply: None });
             }
+            Timer::TimeLimit if cx.config().has_final_operations() => self.start_final_operations(cx),
+            Timer::FinalOperation => self.send_final_operation(cx),
             Timer::TimeLimit => {
                 cx.cancel(&Timer::Request);
                 self.phase = if cx.config().workload.has_final_reads() { Phase::Recovering } else { Phase::Finishing };
@@ -321,7 +331,7 @@ impl Component for Clients {
     fn look(&self, _: &WorkloadConfig) -> Appearance {
         let role = match self.phase {
             Phase::Running => "sending",
-            Phase::Recovering | Phase::Finishing => "finishing",
+            Phase::Recovering | Phase::Finishing | Phase::FinalOperations => "finishing",
             Phase::Finished => "finished",
         };
         Appearance { role: role.into(), ready: true, lines: self.meter.statistics().lines(), ..Appearance::default() }
@@ -329,7 +339,7 @@ impl Component for Clients {
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Request => "next request",
+            Timer::Request | Timer::FinalOperation => "next request",
             Timer::Timeout(_) => "timeout",
             Timer::TimeLimit => "time limit",
             Timer::FinalReads | Timer::RetryFinalRead(_) => "final read",

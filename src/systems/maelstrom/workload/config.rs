@@ -133,10 +133,16 @@ crate::config! {
         max_writes_per_key: u32 = 32, in 1, 1_000;
         /// The most reads and writes in a transaction.
         max_txn_length: u32 = 4, in 1, 4;
+        /// In lin-kv, the requests that must succeed within the recovery period. They are sent one at a time.
+        final_operations: u32 = 0, in 0, 1_000;
     }
 }
 
 impl WorkloadConfig {
+    pub(super) fn has_final_operations(&self) -> bool {
+        self.workload == Workload::LinKv && self.final_operations > 0
+    }
+
     pub(super) fn final_reads_at(&self) -> Time {
         Time::ZERO + self.time_limit + self.recovery
     }

@@ -67,6 +67,8 @@ pub enum WorkloadEvent {
     FinalReads,
     /// Every operation has completed, and no more will follow.
     Finished,
+    /// From now on the clients send one request at a time.
+    FinalOperations,
 }
 
 impl SystemEvent for WorkloadEvent {
@@ -78,6 +80,7 @@ impl SystemEvent for WorkloadEvent {
         "recovery-started",
         "final-reads-started",
         FINISHED,
+        "final-operations-started",
     ];
 
     fn is_milestone(&self) -> bool {
@@ -97,6 +100,7 @@ impl WorkloadEvent {
             WorkloadEvent::Recovering => "recovery-started",
             WorkloadEvent::FinalReads => "final-reads-started",
             WorkloadEvent::Finished => FINISHED,
+            WorkloadEvent::FinalOperations => "final-operations-started",
         }
     }
 
@@ -114,6 +118,7 @@ impl WorkloadEvent {
             WorkloadEvent::Recovering => tr!("stops sending requests, so that the nodes can recover"),
             WorkloadEvent::FinalReads => tr!("starts the final reads"),
             WorkloadEvent::Finished => tr!("finishes the workload"),
+            WorkloadEvent::FinalOperations => tr!("starts the final operations, one at a time"),
         }
     }
 }

@@ -52,6 +52,18 @@ impl Generator {
         }
     }
 
+    /// Returns a request of `lin-kv` that has this type.
+    pub fn key_request_named(&mut self, name: &str, config: &WorkloadConfig, rng: &mut RngStream) -> Request {
+        loop {
+            let mut attempt = self.clone();
+            let request = attempt.key_request(config, rng);
+            if request.name() == name {
+                *self = attempt;
+                return request;
+            }
+        }
+    }
+
     /// Returns the request for a node's whole state, in a workload that has final reads.
     pub fn full_read(workload: Workload, consumer: &Consumer) -> Request {
         match workload {

@@ -65,15 +65,9 @@ impl MicroOp {
         }
     }
 
-    /// A list that was read is shown by its last element.
-    pub fn to_json(ops: &[MicroOp], has_lists: bool) -> Value {
-        let op_to_json = |op: &MicroOp| {
-            let value = match op.value {
-                Some(last) if has_lists && !op.is_write => format!("…{last}").into(),
-                value => value.into(),
-            };
-            Value::Array(vec![op.function(has_lists).into(), op.key.into(), value])
-        };
+    fn to_json(ops: &[MicroOp], has_lists: bool) -> Value {
+        let op_to_json =
+            |op: &MicroOp| Value::Array(vec![op.function(has_lists).into(), op.key.into(), op.value.into()]);
         ops.iter().map(op_to_json).collect()
     }
 }

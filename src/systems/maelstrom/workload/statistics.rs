@@ -36,6 +36,10 @@ pub(crate) struct Statistics {
     pub server_messages: u64,
     pub messages_per_op: f64,
     pub stable_latency: Option<StableLatency>,
+    /// When the last operation succeeded, and the number that have ended otherwise since.
+    #[cfg(not(target_arch = "wasm32"))]
+    #[serde(skip)]
+    pub last_success: (Time, u64),
 }
 
 /// The time from the acknowledgment of a value to the start of the last read that lacked it.
@@ -107,6 +111,8 @@ pub(crate) struct Meter {
     values: BlockList<Visibility>,
     /// The highest stable latency, and its value.
     pub slowest: (Micros, u32),
+    #[cfg(not(target_arch = "wasm32"))]
+    last_success: crate::sim::Unhashed<(Time, u64)>,
 }
 
 impl Meter {
@@ -124,6 +130,11 @@ impl Meter {
             OpPhase::Ok => self.ok += 1,
             OpPhase::Fail => self.failed += 1,
             OpPhase::Invoke | OpPhase::Info => self.unknown += 1,
+        }
+        #[cfg(not(target_arch = "wasm32"))]
+        {
+            let (at, failures) = self.last_success.0;
+            self.last_success.0 = if completion.phase() == OpPhase::Ok { (now, 0) } else { (at, failures + 1) };
         }
         let (metric, failure) = match completion.outcome {
             Outcome::Ok(_) => ("sojourn", None),
@@ -186,7 +197,17 @@ impl Meter {
             max_us: *max,
         });
         let messages_per_op = server_messages as f64 / operations.max(1) as f64;
-        Statistics { operations, ok, failed, unknown, server_messages, messages_per_op, stable_latency }
+        Statistics {
+            operations,
+            ok,
+            failed,
+            unknown,
+            server_messages,
+            messages_per_op,
+            stable_latency,
+            #[cfg(not(target_arch = "wasm32"))]
+            last_success: self.last_success.0,
+        }
     }
 
     pub(super) fn add_memory_usage(&self, usage: &mut MemoryUsage) {

@@ -1,0 +1,163 @@
+//! The files of one submission, wherever in its folders and archives they are.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use tempfile::TempDir;
+
+use crate::cli::destination::extension;
+use crate::cli::output::CliError;
+use crate::cli::test::sources::{SourceError, is_script, is_test};
+
+use super::archive::{self, Budget, is_clutter};
+use super::submission::Part;
+
+/// Scripts are looked for this many folders below the root.
+const MAX_DEPTH: usize = 4;
+const MAX_LISTED_FILES: usize = 2_000;
+
+/// A file, or the content of a folder or an archive.
+pub struct Files {
+    /// The canonical path of the file, or of the outermost folder that does not just wrap another.
+    pub root: PathBuf,
+    /// The regular files directly in the root, or the root itself.
+    pub files: Vec<PathBuf>,
+    /// The files beside the archive that became the root.
+    pub beside: Vec<PathBuf>,
+    folders: Vec<TempDir>,
+}
+
+impl Files {
+    pub fn open(path: &Path) -> Result<Files, CliError> {
+        let unreadable = |error| CliError::from(SourceError::Unreadable(path.to_owned(), error));
+        let (root, files) = descend(path).map_err(unreadable)?;
+        let (archives, beside): (Vec<PathBuf>, Vec<PathBuf>) =
+            files.iter().cloned().partition(|file| has_extension(file, &["zip"]));
+        let has_code = || list(&root).iter().any(|file| is_code(file));
+        let ([archive], false) = (&archives[..], has_code()) else {
+            return Ok(Files { root, files, beside: Vec::new(), folders: Vec::new() });
+        };
+        let folder = archive::unpack(archive, Budget::SUBMISSION).map_err(unreadable)?;
+        let (root, files) = descend(folder.path()).map_err(unreadable)?;
+        Ok(Files { root, files, beside, folders: vec![folder] })
+    }
+
+    /// Copies the parts into one folder, under the names that the student gave them.
+    pub fn gather(parts: &[Part]) -> Result<Files, CliError> {
+        let (folder, mut budget) = (TempDir::new()?, Budget::SUBMISSION);
+        for part in parts {
+            let path = Path::new(&part.path);
+            copy_part(path, &part.name_among(parts), folder.path(), &mut budget)
+                .map_err(|error| SourceError::Unreadable(path.to_owned(), error))?;
+        }
+        let mut files = Files::open(folder.path())?;
+        files.folders.push(folder);
+        Ok(files)
+    }
+
+    /// Returns the folders nearest to the root that have a program. Tests and configuration count only if there is no other.
+    pub fn code_folders(&self) -> Vec<PathBuf> {
+        let mut scripts = list(&self.root);
+        scripts.retain(|file| is_code(file));
+        let is_main_candidate = |file: &PathBuf| !self.relative(file).iter().any(|part| is_test(Path::new(part)));
+        if scripts.iter().any(is_main_candidate) {
+            scripts.retain(is_main_candidate);
+        }
+        let depth = scripts.iter().map(|file| file.iter().count()).min();
+        scripts.retain(|file| Some(file.iter().count()) == depth);
+        let mut folders: Vec<PathBuf> = scripts.iter().filter_map(|file| Some(file.parent()?.to_owned())).collect();
+        folders.dedup();
+        folders
+    }
+
+    /// Returns the names of the files that are not among `used`.
+    pub fn unused(&self, used: &[PathBuf]) -> Vec<String> {
+        let all = list(&self.root).into_iter().chain(self.beside.iter().cloned());
+        let unused = all.filter(|file| !used.contains(file));
+        unused.map(|file| self.relative(&file).to_string_lossy().replace('\\', "/")).collect()
+    }
+
+    fn relative<'a>(&self, file: &'a Path) -> &'a Path {
+        let inside = file.strip_prefix(&self.root).ok().filter(|_| file != self.root);
+        inside.unwrap_or(Path::new(file.file_name().unwrap_or_default()))
+    }
+}
+
+impl Part {
+    /// A file that Canvas has numbered gets its first name back, unless another part has or imports its name.
+    fn name_among(&self, parts: &[Part]) -> String {
+        let Some(first_name) = &self.first_name else { return self.name.clone() };
+        let stem = self.name.rsplit_once('.').map_or(&*self.name, |(stem, _)| stem);
+        let imports_it = |other: &Part| {
+            is_script(Path::new(&other.name))
+                && fs::read_to_string(&other.path).is_ok_and(|text| text.contains(&format!("./{stem}")))
+        };
+        let is_rival = |other: &Part| {
+            other.path != self.path && (other.name == *first_name || other.first_name == self.first_name)
+        };
+        if parts.iter().any(|other| is_rival(other) || imports_it(other)) {
+            self.name.clone()
+        } else {
+            first_name.clone()
+        }
+    }
+}
+
+fn copy_part(path: &Path, name: &str, target: &Path, budget: &mut Budget) -> io::Result<()> {
+    let files = if path.is_dir() { list(path) } else { vec![path.to_owned()] };
+    for file in files {
+        let inside = if path.is_dir() { file.strip_prefix(path).unwrap_or(&file) } else { Path::new(name) };
+        // A write-up or a video is only listed, so it need not fit in the budget.
+        if has_extension(&file, &["pdf", "docx", "odt", "pptx", "png", "jpg", "mp4", "mov"]) {
+            budget.write(&mut io::empty(), &target.join(inside))?;
+        } else {
+            budget.write(&mut fs::File::open(&file)?, &target.join(inside))?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the entries of a folder in order, without clutter and symbolic links.
+pub fn entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let entries = folder.read_dir()?.flatten().filter(|entry| !is_clutter(&entry.file_name()));
+    let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).filter(|path| !path.is_symlink()).collect();
+    paths.sort_unstable();
+    Ok(paths)
+}
+
+/// Returns the regular files in a folder and its subfolders, the nearest first, or a file itself.
+fn list(root: &Path) -> Vec<PathBuf> {
+    let (mut files, mut level) = (Vec::new(), vec![root.to_owned()]);
+    for _ in 0..=MAX_DEPTH + 1 {
+        files.extend(level.iter().filter(|path| path.is_file()).cloned());
+        level = level.iter().flat_map(|path| entries(path).unwrap_or_default()).take(MAX_LISTED_FILES).collect();
+    }
+    files
+}
+
+/// Skips folders that only wrap another, and returns the root and its files.
+fn descend(path: &Path) -> io::Result<(PathBuf, Vec<PathBuf>)> {
+    let mut root = path.canonicalize()?;
+    if root.is_file() {
+        return Ok((root.clone(), vec![root]));
+    }
+    loop {
+        let mut paths = entries(&root)?;
+        match &paths[..] {
+            [only] if only.is_dir() => root.clone_from(only),
+            _ => {
+                paths.retain(|path| path.is_file());
+                return Ok((root, paths));
+            }
+        }
+    }
+}
+
+pub fn is_code(path: &Path) -> bool {
+    is_script(path) || has_extension(path, &["ts", "mts"])
+}
+
+pub fn has_extension(path: &Path, extensions: &[&str]) -> bool {
+    extensions.contains(&&*extension(&path.to_string_lossy()))
+}
