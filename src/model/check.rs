@@ -92,7 +92,7 @@ pub trait Check {
     fn omission(&self) -> Option<&'static str> {
         None
     }
-    /// Returns whether a test may end this run early, because its workload is over.
+    /// Returns whether a test may end this run once its nemesis has stopped, because the nodes have recovered.
     fn ends_test(&self) -> bool {
         false
     }

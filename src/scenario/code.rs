@@ -81,5 +81,7 @@ schema! {
         pub until: Time,
         /// Whether 7 of 8 seeds time their faults by what the nodes do, such as a change of leader or a disk write.
         pub aims: bool [silent],
+        /// Whether the links within the group stop reordering messages after `until`, so that no late message delays the recovery.
+        pub calms: bool [silent],
     }
 }

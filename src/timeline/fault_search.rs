@@ -139,6 +139,9 @@ impl Counterexample {
             _ if !self.fewest => {
                 tr!("The violation follows these faults, but fewer may be enough: {}.", descriptions.join(", "))
             }
+            0 if !self.moment.document.plans.is_empty() => {
+                tr!("The violation needs no fault besides the scenario's own.")
+            }
             0 => "The violation occurs without any fault.".to_owned(),
             1 => tr!("The violation needs 1 fault: {}.", descriptions[0]),
             count => tr!("The violation needs {count} faults: {}.", descriptions.join(", ")),
@@ -179,6 +182,9 @@ impl FaultSearch {
         let mut document = moment.document.clone();
         let (source, duration) = if uses_nemesis {
             Rc::make_mut(&mut document).cues.clear();
+            if let Some(calm) = document.nemesis.as_ref().and_then(nemesis::calming_action) {
+                edits.insert(edits.partition_point(|edit| edit.at <= calm.at), calm);
+            }
             let attacked = document.nemesis.as_ref().map(|nemesis| &nemesis.group);
             let group = document.groups.iter().position(|group| Some(&group.name) == attacked);
             let members = group.map_or(&[][..], |group| world.members(group));
@@ -307,7 +313,8 @@ impl FaultSearch {
             return false;
         }
         let run = self.timeline.run();
-        let has_ended = self.checkpoint >= until || run.world.halted().is_some() || run.ends_test();
+        let is_after_faults = self.document.nemesis.as_ref().is_none_or(|nemesis| self.checkpoint > nemesis.until);
+        let has_ended = self.checkpoint >= until || run.world.halted().is_some() || is_after_faults && run.ends_test();
         self.checkpoint = self.checkpoint + CHECKPOINT_INTERVAL;
         has_ended
     }

@@ -63,6 +63,15 @@ pub(super) fn sample_faults(nemesis: &Nemesis, nodes: &[String], seed: u64) -> V
     faults
 }
 
+/// Returns the action that ends the reordering, just after the last repair.
+pub(super) fn calming_action(nemesis: &Nemesis) -> Option<TimedAction> {
+    let mut act = SimAction::link(&nemesis.group, &nemesis.group);
+    if let SimAction::Link { reorder, .. } = &mut act {
+        *reorder = Some(0.0);
+    }
+    nemesis.calms.then_some(TimedAction { at: Time(nemesis.until.0 + TIME_GRID_MICROS), act })
+}
+
 /// Returns disjoint intervals on the time grid. The first starts early, and the last ends at `until`.
 fn sample_intervals(nemesis: &Nemesis, node_count: usize, rng: &mut RngStream) -> Vec<(Time, Time)> {
     let end = nemesis.until.0 / TIME_GRID_MICROS;
@@ -190,7 +199,7 @@ mod tests {
             for (interval, until) in [(10, 0), (10, 150), (10, 250), (10, 950), (10_000, 20_000), (10, 3_600_000)] {
                 let faults = vec![NemesisFault::Partition, NemesisFault::Kill, NemesisFault::Pause];
                 let (interval, until) = (Micros::ms(interval), Time::ZERO + Micros::ms(until));
-                let nemesis = Nemesis { faults, group: "nodes".to_owned(), interval, until, aims: false };
+                let nemesis = Nemesis { faults, group: "nodes".to_owned(), interval, until, aims: false, calms: false };
                 for seed in 0..10 {
                     let faults = sample_faults(&nemesis, &nodes(count), seed);
                     assert_eq!(faults.is_empty(), count == 0 || until.0 < 2 * TIME_GRID_MICROS);

@@ -170,7 +170,7 @@ test("a stage of Raft starts from the code of the stage before, and its hints le
 test("a broken rule of Raft can be followed on the canvas", async (t) => {
   const page = await stage.open(t, "#1.write-raft-election");
   await run(page, solution("write-raft").replace("votedFor !== null || ", ""));
-  await press(page, "Check on 40 seeds");
+  await press(page, "Check on 30 seeds");
   await shows(page, ".code-card.failed", /Seed 2 fails.*Election Safety/s);
   await page.locator(".code-card.failed").getByRole("button", { name: "Follow" }).click();
   await page.getByRole("button", { name: "Stop following" }).waitFor();

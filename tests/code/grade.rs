@@ -406,7 +406,7 @@ fn a_download_from_canvas_is_sorted_by_student() {
     );
     let rows: Vec<String> = project.read("canvas.csv").replace('"', "").lines().map(str::to_owned).collect();
     let header = "Student,ID,SIS User ID,SIS Login ID,Section,Write an echo server";
-    assert_eq!(rows, [header, "leeana,4,,,,1", "ngbo,5,,,,1", "wucy,6,,,,0"]);
+    assert_eq!(rows, [header, "leeana,4,,,,1", "ngbo,5,,,,1", "wucy,6,,,,"]);
     assert_eq!(grade(&project, "write-echo --runs 1 hw_*").len(), 2, "a teacher's own names are left alone");
     project.run("grade write-echo main.js --lms-csv x.csv").expect(2, &["no submission has the name"]);
 }

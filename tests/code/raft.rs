@@ -72,6 +72,16 @@ fn the_slow_choices_of_the_paper_pass_alone_and_together() {
     }
 }
 
+/// With 3 nodes, an entry that a follower has stored is on a majority, if the leader stored it first.
+#[test]
+fn a_follower_may_be_the_first_to_apply_an_entry() {
+    let early = "await saved; if (log[index]?.term === term) commit(index); commit(Math.min(leaderCommit, index));";
+    let source = REFERENCE
+        .replace("commit(Math.min(leaderCommit, index));", early)
+        .replace("(sender, { prev", "async (sender, { prev");
+    Project::new(source).test("--scenario write-raft-replication --runs 1").success();
+}
+
 #[test]
 fn a_run_without_progress_says_who_was_behind() {
     let result = Project::new(SLOW.replace("next[peer] -= 1;", "")).test("--scenario write-raft-repair");

@@ -46,6 +46,10 @@ pub struct SerializedAssignment {
 }
 
 impl SerializedAssignment {
+    pub fn is_by_stage(&self) -> bool {
+        matches!(self.task, Task::Stages { by_stage: true, .. })
+    }
+
     pub fn parse(&self) -> Result<Assignment, CliError> {
         let document =
             Document::from_json(&self.document).map_err(|problems| input::file_error("the assignment", &problems))?;

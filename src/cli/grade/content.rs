@@ -18,6 +18,7 @@ use super::submission::Source;
 
 /// A larger file is not searched for a link.
 const MAX_TEXT_BYTES: u64 = 4 << 20;
+const WRITE_UPS: [&str; 3] = ["docx", "odt", "pdf"];
 const EMPTY: &str = "the submission is empty";
 const ONE_EACH: &str = "If these are several students' work, name each (FOLDER/*), or list their links in a CSV file";
 
@@ -97,9 +98,7 @@ impl Files {
     fn text_with_link(&self) -> Result<String, CliError> {
         let read = |file: &PathBuf| match file.metadata() {
             Ok(metadata) if metadata.len() > MAX_TEXT_BYTES => Err(CliError::new("the file is too large for a link")),
-            _ if has_extension(file, &["docx", "odt", "pdf"]) => {
-                Err(CliError::new("expected the link in a text or HTML file"))
-            }
+            _ if has_extension(file, &WRITE_UPS) => Err(CliError::new("expected the link in a text or HTML file")),
             _ => Ok(input::read(file)?),
         };
         match &[&self.files[..], &self.beside].concat()[..] {
@@ -131,19 +130,19 @@ impl Files {
         let folders = self.code_folders();
         let [folder] = &folders[..] else {
             let count = folders.len();
-            return if count == 0 {
-                Ok(None)
-            } else {
-                Err(CliError::new(format!("{count} folders have scripts. {ONE_EACH}")))
-            };
+            return if count == 0 { Ok(None) } else { Err(self.ambiguous(format!("{count} folders have scripts"))) };
         };
         let mut scripts = entries(folder)?;
         scripts.retain(|file| file.is_file() && is_code(file));
         match (main_in(folder), &scripts[..]) {
             (Some(main), _) => Ok(Some(main)),
             (None, [only]) => Ok(Some(only.clone())),
-            (None, _) => Err(CliError::new(format!("there are {} scripts, but no main.js. {ONE_EACH}", scripts.len()))),
+            (None, _) => Err(self.ambiguous(format!("there are {} scripts, but no main.js", scripts.len()))),
         }
+    }
+
+    fn ambiguous(&self, problem: String) -> CliError {
+        CliError::new(if self.is_from_download { problem } else { format!("{problem}. {ONE_EACH}") })
     }
 
     /// Returns the code in a scenario file or a link.
@@ -153,11 +152,12 @@ impl Files {
         {
             return Ok(input::read_document(&file.to_string_lossy(), &RecordingOptions::default())?.0.code);
         }
-        let text = self.text_with_link()?;
+        let is_write_up = matches!(&self.files[..], [file] if has_extension(file, &WRITE_UPS));
+        let text = if is_write_up { String::new() } else { self.text_with_link()? };
         if find_links(&text).is_empty() {
             let found = self.unused(&[]).join(", ");
             return Err(CliError::new(format!(
-                "expected a .js file or a link, found {found}. Other languages are graded with --bin"
+                "expected a .js file or a text with a link, found {found}. Other languages are graded with --bin"
             )));
         }
         Ok(decode(&text, &Builtins)?.moment.document.code.clone())

@@ -31,7 +31,7 @@ static MOODLE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^(.+?)_(\d+)_assignsubmission_[a-z]+(?:_(.*))?$").expect("the pattern is valid"));
 /// `leeana_LATE_12_345_main.js`, or `leeana_12_text.html` for a text or a link.
 static CANVAS: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"^(.+?)(?:_(?:LATE|late))?_(\d+)_(?:((?:text|link)\.html)|(\d+)_(.+))$";
+    let pattern = r"^(.*?)(?:_(?:LATE|late))?_(\d+)_(?:((?:text|link)\.html)|(\d+)_(.+))$";
     Regex::new(pattern).expect("the pattern is valid")
 });
 /// Canvas numbers a file if the student has uploaded one of that name before.

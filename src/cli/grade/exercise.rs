@@ -66,10 +66,13 @@ impl StageResults {
     }
 
     /// The mark explains the first stage that does not pass. `count` includes the stages that were not run.
-    pub fn into_mark(self, count: usize) -> Mark {
+    pub fn into_mark(self, count: usize, by_stage: bool) -> Mark {
         let passed = self.results.iter().filter(|(_, has_passed)| *has_passed).count();
         let mark = self.first_failure.unwrap_or(Mark::new(Status::Passed, ""));
-        let reason = format!("{passed} of {count} stages pass. {}", mark.reason);
+        let reason = match by_stage || passed == count {
+            true => format!("{passed} of {count} stages pass. {}", mark.reason),
+            false => format!("Stage {} of {count} does not pass. {}", passed + 1, mark.reason),
+        };
         Mark { reason: reason.trim_end().to_owned(), stages: self.results, ..mark }
     }
 }

@@ -25,6 +25,8 @@ pub struct Files {
     pub files: Vec<PathBuf>,
     /// The files beside the archive that became the root.
     pub beside: Vec<PathBuf>,
+    /// Whether it is known to be one student's work.
+    pub is_from_download: bool,
     folders: Vec<TempDir>,
 }
 
@@ -36,11 +38,13 @@ impl Files {
             files.iter().cloned().partition(|file| has_extension(file, &["zip"]));
         let has_code = || list(&root).iter().any(|file| is_code(file));
         let ([archive], false) = (&archives[..], has_code()) else {
-            return Ok(Files { root, files, beside: Vec::new(), folders: Vec::new() });
+            return Ok(Files { root, files, beside: Vec::new(), is_from_download: false, folders: Vec::new() });
         };
-        let folder = archive::unpack(archive, Budget::SUBMISSION).map_err(unreadable)?;
+        let name = archive.file_name().unwrap_or_default();
+        let folder = archive::unpack(archive, Budget::SUBMISSION)
+            .map_err(|error| SourceError::Unreadable(name.into(), error))?;
         let (root, files) = descend(folder.path()).map_err(unreadable)?;
-        Ok(Files { root, files, beside, folders: vec![folder] })
+        Ok(Files { root, files, beside, is_from_download: false, folders: vec![folder] })
     }
 
     /// Copies the parts into one folder, under the names that the student gave them.
@@ -53,6 +57,7 @@ impl Files {
         }
         let mut files = Files::open(folder.path())?;
         files.folders.push(folder);
+        files.is_from_download = true;
         Ok(files)
     }
 

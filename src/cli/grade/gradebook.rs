@@ -74,7 +74,14 @@ impl Gradebook<'_> {
 
     /// Prints the table. The replay links are long, so they are left out if they were written to `links_path`.
     pub fn print(&self, links_path: Option<&str>, out: &mut Output) -> Result<(), CliError> {
-        let name = |submission: &Submission| printable(&submission.name, MAX_TABLE_NAME_CHARS);
+        let name = |submission: &Submission| {
+            let name = printable(&submission.name, MAX_TABLE_NAME_CHARS);
+            let namesakes = self.rows.iter().filter(|(other, _)| other.name == submission.name).count();
+            match submission.id.as_ref().filter(|_| namesakes > 1) {
+                Some(id) => format!("{name} ({})", printable(id, MAX_TABLE_NAME_CHARS)),
+                None => name,
+            }
+        };
         let mut lines = vec![["submission", "result", "score", "reason"].map(str::to_owned)];
         for (submission, mark) in &self.rows {
             let reason = printable(&mark.reason, MAX_TABLE_REASON_CHARS);

@@ -1,6 +1,6 @@
 //! Writes the grades in the form that Moodle's grading worksheet or Canvas's gradebook imports.
 
-use crate::cli::output::{CliError, Output};
+use crate::cli::output::{CliError, Output, print_errors};
 
 use super::download::Lms;
 use super::gradebook::{Gradebook, text_cell, write_rows};
@@ -34,8 +34,14 @@ impl Gradebook<'_> {
         };
         let mut rows = vec![header.map(text_cell).to_vec()];
         for (submission, mark) in &self.rows {
-            let (Some(id), Some(_)) = (submission.id.clone(), submission.lms) else { continue };
-            let has_verdict = !matches!(mark.status, Status::Timeout | Status::Inconclusive);
+            let (Some(id), Some(_)) = (submission.id.clone(), submission.lms) else {
+                print_errors([&format!(
+                    "warning: \"{}\" has no student's ID, and is not in the file of --lms-csv",
+                    submission.name
+                )]);
+                continue;
+            };
+            let has_verdict = matches!(mark.status, Status::Passed | Status::Failed);
             let (name, empty) = (text_cell(&submission.name), String::new);
             let score = if has_verdict { self.score(mark).to_string() } else { empty() };
             rows.push(match lms {

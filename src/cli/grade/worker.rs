@@ -75,7 +75,7 @@ impl Job {
                 None => return Ok(with_unused_files(mark, &unused)),
             }
         }
-        Ok(with_unused_files(stages.into_mark(stage_count), &unused))
+        Ok(with_unused_files(stages.into_mark(stage_count, self.assignment.is_by_stage()), &unused))
     }
 
     fn spawn(&self, folder: &Path) -> io::Result<ProcessTree> {

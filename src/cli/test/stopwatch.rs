@@ -9,8 +9,7 @@ use indicatif::ProgressBar;
 use crate::cli::output::print_errors;
 use crate::sim::Micros;
 
-/// The first report comes after a right Raft has passed.
-const REPORT_INTERVAL: Duration = Duration::from_secs(30);
+const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
 pub struct Stopwatch {
     started: Instant,
@@ -41,7 +40,7 @@ impl Stopwatch {
         }
         let percent = 100 * progress.position() / progress.length().unwrap_or(1).max(1);
         print_errors([&format!(
-            "{percent}% of the simulated time has passed after {seconds} s. Work in the nodes' handlers and timers slows it down; --timeout sets a limit"
+            "still running after {seconds} s, at {percent}% of the simulated time. --timeout sets a limit"
         )]);
     }
 }

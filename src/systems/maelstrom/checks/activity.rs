@@ -1,9 +1,9 @@
 //! Describes what each node has been doing, for a run that makes no progress.
 
 use crate::model::{self, Record, RecordKind, World};
-use crate::sim::{NodeId, RecordId, Status};
+use crate::sim::{NodeId, RecordId};
 
-use super::reports::{Report, is_program};
+use super::reports::{Report, is_program, is_running_program};
 
 /// The messages of one type that a node has sent to running peers.
 #[derive(Clone)]
@@ -99,8 +99,4 @@ impl Activity {
         self.nodes.resize(self.nodes.len().max(id as usize + 1), NodeActivity::default());
         &mut self.nodes[id as usize]
     }
-}
-
-fn is_running_program(world: &World, id: NodeId) -> bool {
-    is_program(world, id) && world.node(id).is_some_and(|node| node.status == Status::Up)
 }

@@ -5,6 +5,8 @@ use crate::model::{Message, Record, RecordKind, ViolationKind, World};
 use crate::sim::{NodeId, RecordId, SortedMap, Time, format_time};
 use crate::systems::maelstrom::json::has_number;
 
+use super::reports::is_program;
+
 /// The position of a report or another event in the run.
 #[derive(Clone, Copy)]
 pub(super) struct Source {
@@ -23,7 +25,12 @@ pub(super) type Finding = (ViolationKind, String, Vec<Source>);
 /// The latest events that some mistakes need.
 #[derive(Clone, Default)]
 pub(super) struct Clues {
+    last_crash: Option<Source>,
+    /// The last crash after which a node has restarted.
     crash: Option<Source>,
+    /// A new leader that has not sent to a peer yet. What it sends first has the type of a heartbeat.
+    pub new_leader: Option<NodeId>,
+    heartbeat: &'static str,
     /// The arrival of a message from the leader of a past term, and that term.
     stale_message: Option<(Source, i64)>,
     /// Whether some node has led more than one term.
@@ -54,10 +61,18 @@ impl Causes {
 }
 
 impl Clues {
-    pub fn observe(&mut self, source: Source, record: &Record, leaders: &SortedMap<i64, Source>) {
+    pub fn observe(&mut self, source: Source, record: &Record, leaders: &SortedMap<i64, Source>, world: &World) {
         match &record.what {
-            RecordKind::Crashed { .. } => self.crash = Some(Source { records: [record.id; 2], ..source }),
-            RecordKind::Arrived { from, message: Message::Maelstrom(message), .. } => {
+            RecordKind::Crashed { .. } => self.last_crash = Some(Source { records: [record.id; 2], ..source }),
+            RecordKind::Restarted => self.crash = self.last_crash,
+            RecordKind::Sent { to, message: Message::Maelstrom(message), .. }
+                if self.new_leader == Some(record.node) && is_program(world, *to) =>
+            {
+                (self.new_leader, self.heartbeat) = (None, message.name);
+            }
+            RecordKind::Arrived { from, message: Message::Maelstrom(message), .. }
+                if message.name == self.heartbeat =>
+            {
                 let Some((latest, leader)) = leaders.iter().next_back() else { return };
                 let Some((term, _)) = leaders.iter().rfind(|(term, old)| old.node == *from && *term < latest) else {
                     return;

@@ -4,12 +4,12 @@
 use std::rc::Rc;
 
 use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, ViolationKind, World};
-use crate::sim::{BlockList, MemoryUsage, Micros, RecordId, Time, format_time};
+use crate::sim::{BlockList, MemoryUsage, Micros, NodeId, RecordId, Time, format_time};
 use crate::systems::maelstrom::json::has_number;
 use crate::systems::maelstrom::workload::{Completion, Outcome, Reply, Request, WorkloadEvent};
 
 use super::exchanges::Exchanges;
-use super::reports::{NO_REPORTS, Report, majority, violation_at};
+use super::reports::{NO_REPORTS, Report, is_running_program, majority, violation_at};
 
 const UNELECTED_LEADER: ViolationKind = ViolationKind::new("unelected-leader");
 const UNREPLICATED_WRITE: ViolationKind = ViolationKind::new("unreplicated-write");
@@ -18,6 +18,8 @@ const UNREPORTED_LEADER: ViolationKind = ViolationKind::new("unreported-leader")
 
 /// The time that a follower has to apply an entry, once a later one has been committed.
 const APPLY_TIME: Micros = Micros::secs(2);
+/// The time that every running node has for it.
+const CATCH_UP_TIME: Micros = Micros::secs(20);
 
 pub(crate) const CHECK: CheckKind = CheckKind {
     name: "raft-evidence",
@@ -32,8 +34,7 @@ struct Entry {
     index: usize,
     term: i64,
     json: Rc<str>,
-    /// [`Exchanges::last_answered`] at that time.
-    last_answered: RecordId,
+    reported: RecordId,
     /// One bit for each node that has reported it.
     nodes: u64,
 }
@@ -63,6 +64,10 @@ struct Evidence {
 
 /// A violation's kind and text, and the records before the current one that prove it.
 type Checked = Result<(), (ViolationKind, String, Vec<RecordId>)>;
+
+fn bit_of(node: NodeId) -> u64 {
+    1 << (node.0 % u64::BITS)
+}
 
 impl Write {
     fn violation(&self, kind: ViolationKind, problem: &str, world: &World) -> Checked {
@@ -136,13 +141,12 @@ impl Evidence {
     fn check_applied(&self, write: &Write, world: &World) -> Checked {
         let needed = majority(world);
         let holds_it = |entry: &Entry| {
-            (needed == 1 || entry.last_answered > write.records[0])
+            entry.reported > write.records[0]
                 && has_number(&entry.json, write.key.into())
                 && has_number(&entry.json, write.value.into())
         };
         let Some(position) = self.entries.iter().position(holds_it) else {
-            let problem =
-                tr!("No node reported that it applied an entry with this key and value, after replicating it.");
+            let problem = tr!("No node reported that it applied an entry with this key and value.");
             return write.violation(UNAPPLIED_WRITE, &problem, world);
         };
         let Entry { index, term, .. } = self.entries[position];
@@ -150,6 +154,15 @@ impl Evidence {
         if self.entries[position..].iter().all(|entry| (entry.nodes.count_ones() as usize) < needed) {
             let problem =
                 tr!("Its entry has index {index}, and no majority reported that it applied this or a later one.");
+            return write.violation(UNAPPLIED_WRITE, &problem, world);
+        }
+        let applied_by = self.entries[position..].iter().fold(0, |nodes, entry| nodes | entry.nodes);
+        let is_left_out = |id: &NodeId| is_running_program(world, *id) && applied_by & bit_of(*id) == 0;
+        if write.at + CATCH_UP_TIME <= world.now()
+            && let Some(node) = world.nodes().map(|(id, _)| id).find(is_left_out)
+        {
+            let problem =
+                tr!("Its entry has index {index}, and {} has still not reported that it applied it.", world.name(node));
             return write.violation(UNAPPLIED_WRITE, &problem, world);
         }
         if !self.terms.contains(&term) {
@@ -171,8 +184,7 @@ impl Evidence {
             (RecordKind::Fact(Event::Workload(WorkloadEvent::Finished)), _) => return self.on_finished(world),
             (_, Some(Report::Leader { term, .. })) => return self.on_leader(term, record, world),
             (_, Some(Report::Applied { index, entry_term: term, entry: json, .. })) => {
-                let (last_answered, nodes) = (self.exchanges.last_answered, 1 << (record.node.0 % u64::BITS));
-                self.on_applied(Entry { index, term, json, last_answered, nodes });
+                self.on_applied(Entry { index, term, json, reported: record.id, nodes: bit_of(record.node) });
             }
             _ => {}
         }

@@ -123,7 +123,7 @@ fn report(key: u32, events: &[KeyEvent], found: &linear::Violation, env: &Env) -
     if let Some(old) = find_older_write(&events[..end], &events[end]) {
         let place = env.place(&old.call);
         sentences.push(tr!(
-            "That value was written {place}, so the node may have used old state, or a later write may be lost."
+            "A write of that value succeeded {place}, so the node may have used old state, or a later write may be lost."
         ));
     }
     violation(NOT_LINEARIZABLE, sentences.join(" "), &calls)

@@ -49,7 +49,7 @@ impl Progress {
                     self.has_failed_over |= *self.first_term.get_or_insert(term) != term;
                 } else if is_final {
                     let (node, result) = (world.name(operation.node), completion.result());
-                    self.failure = Some((tr!("The last one, to {node}, got {result}."), record.cause));
+                    self.failure = Some((tr!("The last request, to {node}, got {result}."), record.cause));
                 }
             }
             WorkloadEvent::Finished => return self.on_finished(record, world),

@@ -139,11 +139,12 @@ impl RaftSafety {
 
     fn check(&mut self, record: &Record, world: &World) -> Result<(), Finding> {
         let source = Source { node: record.node, at: record.at, records: [record.cause, record.id] };
-        self.clues.observe(source, record, &self.leaders);
+        self.clues.observe(source, record, &self.leaders, world);
         match (&record.what, Report::of(record)) {
             (RecordKind::Sent { .. }, _) if is_program(world, record.node) => return self.on_sent(source, world),
             (RecordKind::Booted, _) => _ = self.last_applied.remove(&record.node),
             (_, Some(Report::Leader { term, last_term })) => {
+                self.clues.new_leader = Some(record.node);
                 self.on_leader(term, source, world)?;
                 return last_term.map_or(Ok(()), |last_term| self.check_complete(term, last_term, source, world));
             }

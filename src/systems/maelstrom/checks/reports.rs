@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::model::program::ProgramEvent;
 use crate::model::{Event, Record, RecordKind, Violation, ViolationKind, World};
-use crate::sim::{CompactSort, NodeId, RecordId};
+use crate::sim::{CompactSort, NodeId, RecordId, Status};
 use crate::systems::maelstrom::json::{integer, quote};
 use crate::systems::maelstrom::workload::is_under_test;
 
@@ -60,6 +60,10 @@ fn parse_applied(fields: &Value) -> Option<Report> {
 
 pub(super) fn is_program(world: &World, id: NodeId) -> bool {
     world.node(id).is_some_and(|node| is_under_test(node.kind))
+}
+
+pub(super) fn is_running_program(world: &World, id: NodeId) -> bool {
+    world.node(id).is_some_and(|node| is_under_test(node.kind) && node.status == Status::Up)
 }
 
 /// Returns the size of a majority of the nodes under test.

@@ -29,6 +29,7 @@ pub(crate) const KIND: KindInfo = KindInfo::of::<Clients>().for_code(Naming::Sin
     FixedSetting::startup("key_count"),
     FixedSetting::startup("repeats_values"),
     FixedSetting::startup("final_operations"),
+    FixedSetting::startup("overtime"),
 ]);
 
 /// During a fault, a new client takes over from one that has waited this long, so that the fault is still tested.
@@ -90,6 +91,7 @@ pub(crate) struct Clients {
     logs: Logs,
     pub meter: Meter,
     final_successes: SkipIfDefault<u32>,
+    overtime: SkipIfDefault<Micros>,
 }
 
 impl Clients {
@@ -151,7 +153,7 @@ impl Clients {
         let (src, dest) = (format!("c{}", operation.client), cx.name_of(operation.node));
         cx.emit(Event::Workload(WorkloadEvent::Invoked(operation.clone())));
         cx.send(operation.node, Envelope::new(&src, dest, operation.request.name(), body).into());
-        let timeout = if operation.is_final { time_for_final_reads(cx) } else { cx.config().timeout };
+        let timeout = if operation.is_final { self.time_for_final_reads(cx) } else { cx.config().timeout };
         cx.set(Timer::Timeout(operation.id()), timeout);
         self.pending.push(operation);
     }
@@ -208,7 +210,7 @@ impl Clients {
                 let consumer = &mut self.clients[index].consumer;
                 if !consumer.finish_final_poll(&self.logs) {
                     self.retry_final_read(cx, index);
-                } else if !consumer.positions.is_empty() && time_for_final_reads(cx) > Micros::ZERO {
+                } else if !consumer.positions.is_empty() && self.time_for_final_reads(cx) > Micros::ZERO {
                     self.send_final_read(cx, index);
                 }
             }
@@ -220,7 +222,7 @@ impl Clients {
     }
 
     fn retry_final_read(&mut self, cx: &mut Context<Self>, index: usize) {
-        if time_for_final_reads(cx) > FINAL_READ_RETRY_INTERVAL + FINAL_READ_RETRY_INTERVAL {
+        if self.time_for_final_reads(cx) > FINAL_READ_RETRY_INTERVAL + FINAL_READ_RETRY_INTERVAL {
             self.scheduled_retries += 1;
             cx.set(Timer::RetryFinalRead(index), FINAL_READ_RETRY_INTERVAL);
         }
@@ -234,11 +236,15 @@ impl Clients {
             cx.emit(Event::Workload(WorkloadEvent::Finished));
         }
     }
-}
 
-/// Returns the time that remains for the final reads, which share one timeout.
-fn time_for_final_reads(cx: &Context<Clients>) -> Micros {
-    (cx.config().final_reads_at() + cx.config().timeout).since(cx.true_now())
+    fn final_reads_at(&self, cx: &Context<Self>) -> Time {
+        cx.config().final_reads_at() + self.overtime.0
+    }
+
+    /// Returns the time that remains for the final reads, which share one timeout.
+    fn time_for_final_reads(&self, cx: &Context<Self>) -> Micros {
+        (self.final_reads_at(cx) + cx.config().timeout).since(cx.true_now())
+    }
 }
 
 impl Component for Clients {
@@ -250,7 +256,9 @@ impl Component for Clients {
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let config = cx.config();
         schedule_poisson(cx, Timer::Request, config.rate);
-        cx.set(Timer::TimeLimit, (Time::ZERO + config.time_limit).since(cx.true_now()));
+        let has_overtime = config.overtime > Micros::ZERO && cx.rng().below(2) == 0;
+        let overtime = if has_overtime { Micros(cx.rng().below(config.overtime.0)) } else { Micros::ZERO };
+        cx.set(Timer::TimeLimit, (Time::ZERO + config.time_limit + overtime).since(cx.true_now()));
         Clients {
             phase: Phase::Running,
             cluster: Cluster::default(),
@@ -265,6 +273,7 @@ impl Component for Clients {
             logs: Logs::default(),
             meter: Meter::default(),
             final_successes: SkipIfDefault(0),
+            overtime: SkipIfDefault(overtime),
         }
     }
 
@@ -306,7 +315,7 @@ impl Component for Clients {
                 self.phase = if cx.config().workload.has_final_reads() { Phase::Recovering } else { Phase::Finishing };
                 if self.phase == Phase::Recovering {
                     cx.emit(Event::Workload(WorkloadEvent::Recovering));
-                    cx.set(Timer::FinalReads, cx.config().final_reads_at().since(cx.true_now()));
+                    cx.set(Timer::FinalReads, self.final_reads_at(cx).since(cx.true_now()));
                 }
             }
             Timer::FinalReads => self.start_final_reads(cx),

@@ -135,6 +135,8 @@ crate::config! {
         max_txn_length: u32 = 4, in 1, 4;
         /// In lin-kv, the requests that must succeed within the recovery period. They are sent one at a time.
         final_operations: u32 = 0, in 0, 1_000;
+        /// With half of the seeds, the clients go on for a random part of this time, so that a program cannot know when they stop.
+        overtime: Micros = Micros::ZERO, in 0.0, 3_600.0;
     }
 }
 
@@ -143,6 +145,7 @@ impl WorkloadConfig {
         self.workload == Workload::LinKv && self.final_operations > 0
     }
 
+    /// Returns the time of the final reads without any overtime.
     pub(super) fn final_reads_at(&self) -> Time {
         Time::ZERO + self.time_limit + self.recovery
     }

@@ -36,7 +36,7 @@ pub(crate) struct Statistics {
     pub server_messages: u64,
     pub messages_per_op: f64,
     pub stable_latency: Option<StableLatency>,
-    /// When the last operation succeeded, and the number that have ended otherwise since.
+    /// When the last operation succeeded, and the number that began after that and did not.
     #[cfg(not(target_arch = "wasm32"))]
     #[serde(skip)]
     pub last_success: (Time, u64),
@@ -134,7 +134,11 @@ impl Meter {
         #[cfg(not(target_arch = "wasm32"))]
         {
             let (at, failures) = self.last_success.0;
-            self.last_success.0 = if completion.phase() == OpPhase::Ok { (now, 0) } else { (at, failures + 1) };
+            self.last_success.0 = if completion.phase() == OpPhase::Ok {
+                (now, 0)
+            } else {
+                (at, failures + u64::from(operation.at > at))
+            };
         }
         let (metric, failure) = match completion.outcome {
             Outcome::Ok(_) => ("sojourn", None),

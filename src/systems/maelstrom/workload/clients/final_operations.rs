@@ -2,7 +2,7 @@
 //! logs at any speed without new work piling up.
 
 use crate::model::{Event, OpPhase};
-use crate::sim::{Context, Micros, NodeId};
+use crate::sim::{Context, Micros, NodeId, Time};
 use crate::systems::maelstrom::workload::{Completion, WorkloadEvent};
 
 use super::{Client, Clients, Phase, Timer};
@@ -25,7 +25,7 @@ impl Clients {
     /// Each success moves on to the next type of request and the next running node.
     pub(super) fn send_final_operation(&mut self, cx: &mut Context<Self>) {
         let (config, successes) = (cx.config(), self.final_successes.0);
-        if successes >= config.final_operations || cx.true_now() >= config.final_reads_at() {
+        if successes >= config.final_operations || cx.true_now() >= self.final_reads_at(cx) {
             self.phase = Phase::Finishing;
             return;
         }
@@ -41,7 +41,7 @@ impl Clients {
 
     pub(super) fn continue_final_operations(&mut self, cx: &mut Context<Self>, completion: &Completion) {
         let config = cx.config();
-        if completion.operation.at.0 < config.time_limit.0 {
+        if completion.operation.at < Time::ZERO + config.time_limit + self.overtime.0 {
             return;
         }
         let is_ok = completion.phase() == OpPhase::Ok;
