@@ -315,7 +315,7 @@ impl FaultSearch {
         let run = self.timeline.run();
         let is_after_faults = self.document.nemesis.as_ref().is_none_or(|nemesis| self.checkpoint > nemesis.until);
         let has_ended = self.checkpoint >= until || run.world.halted().is_some() || is_after_faults && run.ends_test();
-        self.checkpoint = self.checkpoint + CHECKPOINT_INTERVAL;
+        self.checkpoint += CHECKPOINT_INTERVAL;
         has_ended
     }
 

@@ -214,6 +214,34 @@ mod needs_node {
 
     #[test]
     #[ignore = "needs Node.js"]
+    fn an_interrupted_test_names_no_replay() {
+        let project = shell("tee input | node main.js").with("input", "");
+        let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
+        command.args(ONE_ECHO.split(' ')).args(["--bin", "node.sh", "--time-limit", "60", "-o", "run.html"]);
+        let command = command.current_dir(&project.0).stdout(Stdio::piped()).spawn().unwrap();
+        wait_until("a request arrives", || project.read("input").contains("echo"));
+        kill_process(Pid::from_child(&command), Signal::INT).unwrap();
+        let text = String::from_utf8(command.wait_with_output().unwrap().stdout).unwrap();
+        assert!(text.contains("interrupted") && !text.contains("Open run.html"), "{text}");
+    }
+
+    #[test]
+    #[ignore = "needs Node.js"]
+    fn requests_that_are_answered_are_not_called_retries() {
+        let program = "let id = 0;
+            require('readline').createInterface({ input: process.stdin }).on('line', (line) => {
+                const { src, dest, body: b } = JSON.parse(line);
+                const send = (to, body) => console.log(JSON.stringify({ src: dest, dest: to, body }));
+                if (b.type === 'echo') send('n0', { type: 'ping', msg_id: ++id });
+                if (!b.in_reply_to) send(src, { type: b.type + '_ok', in_reply_to: b.msg_id, echo: b.echo });
+            });";
+        let result =
+            Project::new(program).run("test -w echo --node-count 2 --rate 50 --time-limit 1 --bin node main.js");
+        assert!(!result.success().contains("no node replied"), "{}", result.text());
+    }
+
+    #[test]
+    #[ignore = "needs Node.js"]
     fn a_suspended_runner_causes_no_timeouts() {
         let project = shell("tee input | node main.js").with("input", "");
         let mut command = start(&project, "--time-limit 3 --availability total -o result.txt");

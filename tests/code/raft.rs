@@ -84,7 +84,7 @@ fn a_follower_may_be_the_first_to_apply_an_entry() {
 
 #[test]
 fn a_run_without_progress_says_who_was_behind() {
-    let result = Project::new(SLOW.replace("next[peer] -= 1;", "")).test("--scenario write-raft-repair");
+    let result = Project::new(SLOW.replace("next[peer] -= 1;", "")).test("--scenario write-raft-repair --runs 1");
     result.expect(1, &["of 6 final requests", " leads term ", " is behind: ", "mostly sent “result”"]);
 }
 

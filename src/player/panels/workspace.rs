@@ -111,7 +111,8 @@ pub(crate) fn assignment_json(player: &Player) -> String {
 fn goals(run: &Run, is_over: bool) -> Vec<Row> {
     let goal = |(rule, verdict): (&CheckRule, Verdict)| {
         let check = run.check(rule.name());
-        let omission = check.and_then(|check| check.omission());
+        // Whether the faults of some seed have tested a recovery is for the check on all seeds to say.
+        let omission = check.filter(|check| !check.ends_test()).and_then(|check| check.omission());
         let kind = match verdict {
             Verdict::Holds if omission.is_some() => {
                 if is_over {

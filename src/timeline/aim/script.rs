@@ -149,7 +149,7 @@ impl Script {
         self.at = plan.start;
         if self.steps.is_empty() {
             self.open.drain(..).for_each(|(_, index)| plan.end(index));
-            self.at = self.at + pace.scaled(PAUSE_BETWEEN_SCRIPTS);
+            self.at += pace.scaled(PAUSE_BETWEEN_SCRIPTS);
         }
         true
     }
@@ -183,7 +183,7 @@ impl Script {
                 self.open.retain(|(fault, _)| *fault != ended);
             }
             Load(rate, length) => plan.change_load(|_| (rate.into(), 0.0), scaled(length), world),
-            Wait(length) => plan.start = plan.start + scaled(length),
+            Wait(length) => plan.start += scaled(length),
             Elect(_) | ElectRival => {}
         }
     }

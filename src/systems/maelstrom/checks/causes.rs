@@ -78,7 +78,8 @@ impl Clues {
                     return;
                 };
                 self.has_reelection |= leader.node == *from;
-                if has_number(&message.body, *term) && !has_number(&message.body, *latest) {
+                let may_be_current = leader.node == *from && has_number(&message.body, *latest);
+                if has_number(&message.body, *term) && !may_be_current {
                     self.stale_message = Some((source, *term));
                 }
             }
