@@ -256,8 +256,10 @@ impl Component for Clients {
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let config = cx.config();
         schedule_poisson(cx, Timer::Request, config.rate);
-        let has_overtime = config.overtime > Micros::ZERO && cx.rng().below(2) == 1;
-        let overtime = if has_overtime { Micros(cx.rng().below(config.overtime.0)) } else { Micros::ZERO };
+        // A copy of the stream leaves the requests as they are without overtime.
+        let mut rng = cx.rng().clone();
+        let has_overtime = config.overtime > Micros::ZERO && rng.below(2) == 0;
+        let overtime = if has_overtime { Micros(rng.below(config.overtime.0)) } else { Micros::ZERO };
         cx.set(Timer::TimeLimit, (Time::ZERO + config.time_limit + overtime).since(cx.true_now()));
         Clients {
             phase: Phase::Running,
