@@ -1,6 +1,7 @@
 // Prepares the wasm files for static/modules/engine.js.
 
 import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { orderFunctions } from "./wasm-order.mjs";
@@ -17,16 +18,22 @@ const XZ_OPTIONS = ["--lzma2=preset=9e,dict=4MiB,pb=0,lc=4", "--check=crc32", "-
 const locate = (tool) => execFileSync("sh", ["tools/setup.sh", "where", tool], { encoding: "utf8" }).trim();
 
 /**
- * Blanks most of the hash that ends each import's name, in a wasm file and its script. Random digits do not compress.
+ * Numbers the imports of a wasm file and its script, because their names end in hashes, which do not compress. Each name keeps
+ * its length. The first becomes a hash of all, so a script still cannot link with the wasm of another build.
  * @param {string} bundle
  * @param {string} engine
  */
-function shortenImportHashes(bundle, engine) {
+function numberImports(bundle, engine) {
+  const IMPORT = /__wbg_\w+?_[0-9a-f]{16}/g;
   const paths = [join(bundle, `${engine}_bg.wasm`), join(bundle, `${engine}.js`)];
-  const names = WebAssembly.Module.imports(new WebAssembly.Module(readFileSync(paths[0]))).map(({ name }) => name);
-  const shorten = (/** @type {string} */ text) => text.replace(/(__wbg_\w+?_[0-9a-f]{4})[0-9a-f]{12}/g, `$1${"_".repeat(12)}`);
-  if (new Set(names.map(shorten)).size < new Set(names).size) return;
-  for (const path of paths) writeFileSync(path, shorten(readFileSync(path, "latin1")), "latin1");
+  const imports = WebAssembly.Module.imports(new WebAssembly.Module(readFileSync(paths[0])));
+  const names = imports.flatMap(({ name }) => name.match(IMPORT) ?? []);
+  const hash = createHash("sha256").update(names.join()).digest("hex").slice(0, 12);
+  const rename = (/** @type {string} */ name) => {
+    const index = names.indexOf(name);
+    return index < 0 ? name : `_${index === 0 ? hash : index}`.padStart(name.length, "_");
+  };
+  for (const path of paths) writeFileSync(path, readFileSync(path, "latin1").replace(IMPORT, rename), "latin1");
 }
 
 /**
@@ -49,7 +56,7 @@ function compress(bundle, path) {
 export function addEngineFiles(bundle, release) {
   const entries = ENGINES.map((engine) => {
     const wasm = `${engine}_bg.wasm`;
-    if (release) shortenImportHashes(bundle, engine);
+    if (release) numberImports(bundle, engine);
     const path = release ? compress(bundle, wasm) : wasm;
     const bytes = readFileSync(join(bundle, path));
     const script = `${wasm}.js`;

@@ -108,7 +108,7 @@ pub struct Field {
     pub kind: fn() -> FieldKind,
     /// The value when a document omits the field.
     pub default: fn() -> Value,
-    /// The explanation of each value, if the field is a choice.
+    /// The explanation of each value, if the field is a choice. The site's wasm has their keys instead.
     pub choices: &'static [&'static str],
 }
 
@@ -513,7 +513,7 @@ macro_rules! choice {
 
         impl $crate::sim::Choice for $name {
             const WORDS: &'static [&'static str] = &[$($word),+];
-            const HELP: &'static [&'static str] = &[$(concat!($($crate::choice!(@doc $($vmeta)*)),*)),+];
+            const HELP: &'static [&'static str] = &[$($crate::tooltip!(concat!($($crate::choice!(@doc $($vmeta)*)),*))),+];
             const ALL: &'static [Self] = &[$($name::$variant),+];
             fn index(self) -> usize {
                 self as usize

@@ -1,4 +1,4 @@
-//! Texts that only a tooltip shows. The site's wasm has a short key in place of each, and its page downloads the texts
+//! Texts that only a tooltip or a hint shows. The site's wasm has a short key in place of each, and its page downloads the texts
 //! when it first needs one.
 
 /// The first character of a key.

@@ -52,7 +52,9 @@ pub fn script() -> String {
     tooltips.add_shape(Document::shape());
     tooltips.add_shape(Dist::shape());
     for field in KINDS.iter().flat_map(|kind| kind.fields()) {
-        tooltips.add(field.help, field.help.trim());
+        for text in [field.help].iter().chain(field.choices) {
+            tooltips.add(text, text.trim());
+        }
     }
     for metric in Term::metrics() {
         tooltips.add(metric.definition, metric.definition);

@@ -18,7 +18,7 @@ const UNREPORTED_LEADER: ViolationKind = ViolationKind::new("unreported-leader")
 
 /// The time that a follower has to apply an entry, once a later one has been committed.
 const APPLY_TIME: Micros = Micros::secs(2);
-/// The time that every running node has for it.
+/// The time that every running node has for it, while writes go on succeeding.
 const CATCH_UP_TIME: Micros = Micros::secs(20);
 
 pub(crate) const CHECK: CheckKind = CheckKind {
@@ -132,13 +132,13 @@ impl Evidence {
         let Some(last) = self.writes.last().filter(|_| self.has_reports()) else { return Ok(()) };
         for write in self.writes.iter(0) {
             if write.records[1] < last.records[0] && write.at + APPLY_TIME <= world.now() {
-                self.check_applied(write, world)?;
+                self.check_applied(write, write.at + CATCH_UP_TIME <= last.at, world)?;
             }
         }
         Ok(())
     }
 
-    fn check_applied(&self, write: &Write, world: &World) -> Checked {
+    fn check_applied(&self, write: &Write, is_old: bool, world: &World) -> Checked {
         let needed = majority(world);
         let holds_it = |entry: &Entry| {
             entry.reported > write.records[0]
@@ -158,9 +158,7 @@ impl Evidence {
         }
         let applied_by = self.entries[position..].iter().fold(0, |nodes, entry| nodes | entry.nodes);
         let is_left_out = |id: &NodeId| is_running_program(world, *id) && applied_by & bit_of(*id) == 0;
-        if write.at + CATCH_UP_TIME <= world.now()
-            && let Some(node) = world.nodes().map(|(id, _)| id).find(is_left_out)
-        {
+        if is_old && let Some(node) = world.nodes().map(|(id, _)| id).find(is_left_out) {
             let problem =
                 tr!("Its entry has index {index}, and {} has still not reported that it applied it.", world.name(node));
             return write.violation(UNAPPLIED_WRITE, &problem, world);

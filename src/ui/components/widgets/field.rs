@@ -55,7 +55,7 @@ pub fn Field(FieldProps { model, title, onchange, range, path }: &FieldProps) ->
             <span class="name"><Defined definition={lang.attr(&tooltip_text(&model.help))} tabbable=false>{ lang.text(title) }</Defined></span>
             { control }
             <span class="now">if !formatted.is_empty() { { lang.text(&formatted) } }</span>
-            if let Some(help) = model.choice_help() { <small aria-hidden="true">{ lang.text(help) }</small> }
+            if let Some(help) = model.choice_help() { <small aria-hidden="true">{ lang.text(&tooltip_text(help)) }</small> }
         </label>
     }
 }
