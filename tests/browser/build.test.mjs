@@ -116,7 +116,7 @@ test("a store that loses a write when its leader dies, by hand first and then by
   await build.write("links[1].delay.constant", "3s");
   await build.add("Properties");
   await build.editor.getByRole("searchbox").fill("acknowledged write");
-  await build.editor.getByRole("button", { name: /acknowledged write/ }).last().click();
+  await build.editor.getByRole("button", { name: /^no acknowledged write is lost/ }).click();
   await build.sound();
   await standAt(page, 5);
   await page.locator("#verdict.well").waitFor();
