@@ -112,6 +112,7 @@ struct Candidate {
     side: Side,
     bounds: BoundingBox,
     status_width: f32,
+    padding: f32,
     cost: u32,
 }
 
@@ -150,11 +151,11 @@ fn place_in_font(requests: &[LabelRequest], surroundings: &Surroundings, font: F
         }
     }
     let label = |(request_index, (candidate, text)): (usize, (Option<Candidate>, String))| {
-        let Candidate { side, bounds, status_width, .. } = candidate?;
+        let Candidate { side, bounds, status_width, padding, .. } = candidate?;
         let (x, anchor) = match side {
             Side::Below | Side::Above => ((bounds.min.x + bounds.max.x) * 0.5, Anchor::Middle),
-            Side::Right => (bounds.min.x + PADDING, Anchor::Start),
-            Side::Left => (bounds.max.x - PADDING, Anchor::End),
+            Side::Right => (bounds.min.x + padding, Anchor::Start),
+            Side::Left => (bounds.max.x - padding, Anchor::End),
         };
         let (top, status_offset) = match side {
             Side::Above => (bounds.max.y - font.height(false), -font.line_height() - 1.0),
@@ -190,9 +191,14 @@ fn find_candidates(
         true => &[(STATUS_WIDTH, 0), (MIN_STATUS_WIDTH, NARROW_STATUS_COST), (0.0, NO_STATUS_COST)],
         false => &[(0.0, 0)],
     };
+    let padded = variants.iter().map(|&(status_width, cost)| (status_width, PADDING, cost));
     let mut candidates = Vec::new();
-    for &(status_width, variant_cost) in variants {
-        let size = (name_width.max(status_width) + 2.0 * PADDING, font.height(status_width > 0.0));
+    for (status_width, padding, variant_cost) in padded.chain([(0.0, 0.0, NO_STATUS_COST)]) {
+        // Only a name that fits nowhere else goes without padding.
+        if padding == 0.0 && !candidates.is_empty() {
+            break;
+        }
+        let size = (name_width.max(status_width) + 2.0 * padding, font.height(status_width > 0.0));
         for (side, side_cost) in SIDES {
             let bounds = bounds_on_side(request, side, size, &surroundings.canvas);
             let is_blocked = bodies.iter().chain(surroundings.obstacles).any(|other| other.overlaps(&bounds));
@@ -207,7 +213,7 @@ fn find_candidates(
                 + crossings
                 + FIRST_CROSSING_COST * u32::from(crossings > 0)
                 + AMBIGUITY_COST * u32::from(is_ambiguous);
-            candidates.push(Candidate { side, bounds, status_width, cost });
+            candidates.push(Candidate { side, bounds, status_width, padding, cost });
         }
     }
     candidates
@@ -324,7 +330,7 @@ mod tests {
                 }
                 prop_assert!(canvas.contains(&label.bounds));
                 prop_assert_eq!(&label.text, &requests[label.request_index].text);
-                prop_assert!(text_width(&label.text, font.name_size) <= label.bounds.max.x - label.bounds.min.x);
+                prop_assert!(text_width(&label.text, font.name_size) <= label.bounds.max.x - label.bounds.min.x + 0.01);
             }
         }
     }

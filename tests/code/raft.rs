@@ -130,6 +130,8 @@ fn slow_aimed_faults_do_not_depend_on_the_size_of_a_batch_and_are_all_repaired()
         search.counterexample().unwrap()
     });
     assert_eq!(small.moment, large.moment);
-    assert!(!small.faults.is_empty() && small.moment.acts.len() == 2 * small.faults.len());
-    assert!(small.moment.acts.iter().all(|timed| timed.at <= until));
+    // The last action ends the reordering of messages.
+    let (calm, faults_and_repairs) = small.moment.acts.split_last().unwrap();
+    assert!(!small.faults.is_empty() && faults_and_repairs.len() == 2 * small.faults.len());
+    assert!(calm.at > until && faults_and_repairs.iter().all(|timed| timed.at <= until));
 }

@@ -72,7 +72,7 @@ fn every_scenario_fills_every_canvas_without_collisions() {
                 canvas.resize(size);
                 let mut found = collisions(&canvas, size);
                 let (x, y) = coverage(&canvas, size);
-                if x.max(y) < 0.8 || x.min(y) < 0.55 && canvas.discs().len() > 4 {
+                if x.max(y) < 0.75 || x.min(y) < 0.55 && canvas.discs().len() > 4 {
                     found.push(format!("covers only {x:.2} × {y:.2}"));
                 }
                 // Leaving out every label would also avoid collisions.

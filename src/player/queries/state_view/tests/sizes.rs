@@ -60,7 +60,12 @@ fn problems(panel: &Panel, size: (f32, f32)) -> Vec<String> {
     }
     let keys = key_texts(panel);
     let drawn = keys.iter().filter(|(long, short)| has_text(&layer, long) || has_text(&layer, short)).count();
-    let required = if matches!(panel.widget, Widget::Diagram(_)) { keys.len() / 2 } else { keys.len().min(5) };
+    let required = match panel.widget {
+        Widget::Diagram(_) => keys.len() / 2,
+        // Lanes that are thinner than a line of text are all drawn, and every other one has a label.
+        Widget::Lanes(_) if keys.len() >= 8 => 4,
+        _ => keys.len().min(5),
+    };
     if drawn < required {
         problems.push(format!("only {drawn} of {keys:?} are drawn"));
     }
