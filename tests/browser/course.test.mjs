@@ -42,7 +42,11 @@ for (const [path, width, height] of sampled([
     await started(page);
     await page.locator(".answer:focus").waitFor();
     assert.equal(await page.locator(".answer").nth(1).getAttribute("aria-pressed"), "true");
-    assert.deepEqual(await boxes(page), before);
+    const after = await boxes(page);
+    assert.deepEqual(after.map(([text]) => text), before.map(([text]) => text));
+    // Layout rounds each text node to 1/64 px, and the two pages split their text differently.
+    for (const [index, [text, box]] of after.entries())
+      for (const side of ["left", "top", "right", "bottom"]) assert(Math.abs(box[side] - before[index][1][side]) < 0.1, `${side} of ${text}`);
   });
 }
 

@@ -28,7 +28,7 @@ impl Sink for Behavior {
             _ if record.at < LOAD_START => {}
             RecordKind::Sent { message: Message::Request(Request::Weight { .. }), .. } => {}
             // A ring is built, and measured, with the first message after a change.
-            RecordKind::Measure { name: "ring share" | "keys moved" | "keys moved between those that stay", .. } => {}
+            RecordKind::Measure { name, .. } if *name == "ring share" || name.starts_with("keys moved") => {}
             RecordKind::Measure { name, value } => (record.at, record.node, name, value).hash(&mut self.0),
             RecordKind::Sent { to, message: message @ (Message::Request(_) | Message::Queue(_)), .. } => {
                 (record.at, record.node, to, message).hash(&mut self.0);
