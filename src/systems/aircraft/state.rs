@@ -32,7 +32,7 @@ const PITCH_TRACK: &str = "pitch";
 const PITCH_WINDOW: Micros = Micros::secs(60);
 
 fn sample_pitch(record: &Record, world: &World, tracks: &mut Tracks) {
-    if let RecordKind::Timer { .. } = record.what
+    if let RecordKind::Sent { .. } | RecordKind::Fact(_) = record.what
         && let Some((Some(airframe), ..)) = world.node(record.node).and_then(|node| node.component::<Airframe>())
     {
         tracks.add_to_node(PITCH_TRACK, record, airframe.pitch);

@@ -16,26 +16,28 @@ fn band_labels(link: &str) -> Vec<String> {
 
 #[test]
 fn plots_cover_their_axis_and_do_not_depend_on_the_way_to_a_time() {
+    let mut problems = Vec::new();
     for name in sample(builtins(), 2, 4) {
         let mut player = open_at(name, 40);
         let first = plots(&player);
         for panel in &first {
             let plot = plot(panel);
             let times = || plot.series.iter().flat_map(|series| &series.points).map(|(at, _)| *at);
-            // Dots are as sparse as the requests.
-            let slack = if plot.series[0].is_line { Micros::secs(1) } else { Micros(plot.to.since(plot.from).0 / 4) };
-            assert!(times().min().unwrap() <= plot.from + slack, "{name}: {} starts late", panel.id);
-            assert!(
-                !plot.series[0].is_line || times().max().unwrap() + slack >= plot.to,
-                "{name}: {} ends early",
-                panel.id
-            );
+            let (start, end) = (times().min().unwrap(), times().max().unwrap());
+            // A line may lack one sampling interval. Dots are as sparse as the requests.
+            let interval = times().filter(|at| *at > start).min().unwrap_or(start).since(start).max(Micros::secs(1));
+            let slack = if plot.series[0].is_line { interval } else { Micros(plot.to.since(plot.from).0 / 4) };
+            let ends_early = plot.series[0].is_line && end + slack < plot.to.min(player.timeline().now());
+            if start > plot.from + slack || ends_early {
+                problems.push(format!("{name}: {} covers {start:?}..{end:?} of {:?}", panel.id, plot.from..plot.to));
+            }
         }
         seek(&mut player, 45_000);
         seek(&mut player, 1_000);
         seek(&mut player, 40_000);
         assert!(plots(&player) == first, "{name}");
     }
+    assert!(problems.is_empty(), "{problems:#?}");
 }
 
 #[test]
