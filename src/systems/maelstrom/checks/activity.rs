@@ -3,7 +3,7 @@
 use crate::model::{self, Record, RecordKind, World};
 use crate::sim::{NodeId, RecordId};
 
-use super::reports::{Report, is_program, is_running_program};
+use super::reports::{Leaders, Report, is_program, is_running_program};
 
 /// The messages of one type that a node has sent to running peers.
 #[derive(Clone)]
@@ -24,15 +24,14 @@ struct NodeActivity {
 pub(super) struct Activity {
     /// By node ID.
     nodes: Vec<NodeActivity>,
-    /// The highest term that has had a leader, and that leader unless it has crashed.
-    pub leader: Option<(i64, Option<NodeId>)>,
-    /// The leaders since [`Activity::restart`].
-    pub elections: u32,
+    pub leaders: Leaders,
 }
 
 impl Activity {
     pub fn observe(&mut self, record: &Record, world: &World) {
-        match (&record.what, Report::of(record)) {
+        let report = Report::of(record);
+        self.leaders.observe(record, report.as_ref());
+        match (&record.what, report) {
             (RecordKind::Sent { to, message: model::Message::Maelstrom(message), .. }, _)
                 if is_running_program(world, *to) && is_program(world, record.node) =>
             {
@@ -42,24 +41,15 @@ impl Activity {
                     None => sent.push(Tally { name: message.name, count: 1, last: record.id }),
                 }
             }
-            (RecordKind::Crashed { .. }, _) => {
-                self.node_mut(record.node).applied = None;
-                if let Some((_, leader)) = &mut self.leader {
-                    leader.take_if(|leader| *leader == record.node);
-                }
-            }
+            (RecordKind::Crashed { .. }, _) => self.node_mut(record.node).applied = None,
             (_, Some(Report::Applied { index, .. })) => self.node_mut(record.node).applied = Some(index),
-            (_, Some(Report::Leader { term, .. })) if self.leader.is_none_or(|(highest, _)| term > highest) => {
-                self.leader = Some((term, Some(record.node)));
-                self.elections += 1;
-            }
             _ => {}
         }
     }
 
     /// Starts the period that is described.
     pub fn restart(&mut self) {
-        self.elections = 0;
+        self.leaders.elections = 0;
         for node in &mut self.nodes {
             node.sent.clear();
         }
@@ -67,12 +57,12 @@ impl Activity {
 
     /// Returns sentences on the leader and on each running node, and the messages that they mention.
     pub fn describe(&self, world: &World) -> (String, Vec<RecordId>) {
-        let mut sentences = vec![match self.leader {
+        let mut sentences = vec![match self.leaders.latest {
             Some((term, Some(leader))) => tr!("{} leads term {term}.", world.name(leader)),
             _ => tr!("No running node has reported that it leads the latest term."),
         }];
-        if self.elections > 1 {
-            sentences.push(tr!("{} leaders were elected in that time.", self.elections));
+        if self.leaders.elections > 1 {
+            sentences.push(tr!("{} leaders were elected in that time.", self.leaders.elections));
         }
         let mut evidence = Vec::new();
         let furthest = self.nodes.iter().filter_map(|node| node.applied).max();

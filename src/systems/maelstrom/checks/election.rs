@@ -1,11 +1,11 @@
 //! A connected majority elects a leader and keeps it, according to the nodes' [reports](super::reports).
 
 use crate::common::check_support::is_disruption;
-use crate::model::{Check, CheckKind, Record, RecordKind, Violation, ViolationKind, World};
-use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, Time, format_time};
+use crate::model::{Check, CheckKind, Record, Violation, ViolationKind, World};
+use crate::sim::{MemoryUsage, Micros, RecordId, Time, format_time};
 
 use super::leader::connected_majority;
-use super::reports::Report;
+use super::reports::{Leaders, Report};
 
 pub(super) const NO_LEADER: ViolationKind = ViolationKind::new("no-leader");
 pub(super) const UNSTABLE_LEADER: ViolationKind = ViolationKind::new("unstable-leader");
@@ -21,8 +21,7 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     make: || {
         Box::new(Election {
             changed: (Time::ZERO, RecordId(0)),
-            leader: None,
-            elections: 0,
+            leaders: Leaders::default(),
             is_due: true,
             was_checked: false,
         })
@@ -33,10 +32,7 @@ pub(crate) const CHECK: CheckKind = CheckKind {
 struct Election {
     /// The last change of a node or a link.
     changed: (Time, RecordId),
-    /// The leader of the highest term, unless it has crashed.
-    leader: Option<(i64, Option<NodeId>)>,
-    /// The leaders since the last change.
-    elections: u32,
+    leaders: Leaders,
     is_due: bool,
     was_checked: bool,
 }
@@ -57,18 +53,10 @@ impl Check for Election {
     fn observe(&mut self, record: &Record, _: &World, _: &mut Vec<Violation>) {
         if is_disruption(&record.what) {
             self.changed = (record.at, record.id);
-            self.elections = 0;
+            self.leaders.elections = 0;
             self.is_due = true;
         }
-        if let (RecordKind::Crashed { .. }, Some((_, leader))) = (&record.what, &mut self.leader) {
-            leader.take_if(|leader| *leader == record.node);
-        }
-        if let Some(Report::Leader { term, .. }) = Report::of(record)
-            && self.leader.is_none_or(|(highest, _)| term > highest)
-        {
-            self.leader = Some((term, Some(record.node)));
-            self.elections += 1;
-        }
+        self.leaders.observe(record, Report::of(record).as_ref());
     }
 
     fn due(&self) -> Option<Time> {
@@ -80,8 +68,8 @@ impl Check for Election {
         let Some(majority) = world.nodes().find_map(|(id, _)| connected_majority(world, id)) else { return };
         self.was_checked = true;
         let names: Vec<&str> = majority.iter().map(|id| world.name(*id)).collect();
-        let (names, since, count) = (names.join(", "), format_time(self.changed.0), self.elections);
-        let leader = self.leader.and_then(|(_, leader)| leader).filter(|leader| majority.contains(leader));
+        let (names, since, count) = (names.join(", "), format_time(self.changed.0), self.leaders.elections);
+        let leader = self.leaders.latest.and_then(|(_, leader)| leader).filter(|leader| majority.contains(leader));
         let (kind, text) = match leader {
             None => (
                 NO_LEADER,

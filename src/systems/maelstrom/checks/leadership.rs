@@ -11,7 +11,7 @@ use super::election::{NO_LEADER, UNSTABLE_LEADER};
 use super::leader::connected_majority;
 
 const DEADLINE: Micros = Micros::secs(15);
-/// How long a leader must last.
+/// A leader must last this long.
 const TENURE: Micros = Micros::secs(3);
 
 pub(crate) const CHECK: CheckKind = CheckKind {
@@ -45,7 +45,7 @@ impl Leadership {
     }
 
     fn observe_message(&mut self, record: &Record) {
-        let Some((term, Some(leader))) = self.activity.leader else { return };
+        let Some((term, Some(leader))) = self.activity.leaders.latest else { return };
         match &record.what {
             RecordKind::Sent { message: Message::Maelstrom(message), .. } if record.node == leader => {
                 self.heartbeat.get_or_insert(message.name);
@@ -76,9 +76,9 @@ impl Check for Leadership {
     }
 
     fn observe(&mut self, record: &Record, world: &World, _: &mut Vec<Violation>) {
-        let before = self.activity.leader;
+        let before = self.activity.leaders.latest;
         self.activity.observe(record, world);
-        if self.activity.leader != before {
+        if self.activity.leaders.latest != before {
             self.replaced_at = self.replaced_at.or(self.is_working.then_some(record.at));
             self.heartbeat = None;
             self.restart_tenure(record.at);
@@ -105,7 +105,7 @@ impl Check for Leadership {
         if self.has_lasted && self.replaced_at.is_none() {
             return;
         }
-        let kind = if matches!(self.activity.leader, Some((_, Some(_)))) { UNSTABLE_LEADER } else { NO_LEADER };
+        let kind = if matches!(self.activity.leaders.latest, Some((_, Some(_)))) { UNSTABLE_LEADER } else { NO_LEADER };
         let (activity, mut evidence) = self.activity.describe(world);
         evidence.compact_sort();
         let since = format_time(self.changed_at);

@@ -45,7 +45,7 @@ impl Progress {
                 let is_final = self.since.is_some_and(|since| operation.at >= since);
                 if completion.phase() == OpPhase::Ok {
                     self.successes += u32::from(is_final);
-                    let term = self.activity.leader.map_or(0, |(term, _)| term);
+                    let term = self.activity.leaders.latest.map_or(0, |(term, _)| term);
                     self.has_failed_over |= *self.first_term.get_or_insert(term) != term;
                 } else if is_final {
                     let (node, result) = (world.name(operation.node), completion.result());

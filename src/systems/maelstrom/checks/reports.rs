@@ -48,6 +48,30 @@ impl Report {
     }
 }
 
+/// Follows the leaders that the nodes report.
+#[derive(Clone, Default)]
+pub(super) struct Leaders {
+    /// The highest term that has had a leader, and that leader unless it has crashed.
+    pub latest: Option<(i64, Option<NodeId>)>,
+    /// The number of leaders since the owner last set this to 0.
+    pub elections: u32,
+}
+
+impl Leaders {
+    /// `report` is that of the record.
+    pub fn observe(&mut self, record: &Record, report: Option<&Report>) {
+        if let (RecordKind::Crashed { .. }, Some((_, leader))) = (&record.what, &mut self.latest) {
+            leader.take_if(|leader| *leader == record.node);
+        }
+        if let Some(&Report::Leader { term, .. }) = report
+            && self.latest.is_none_or(|(highest, _)| term > highest)
+        {
+            self.latest = Some((term, Some(record.node)));
+            self.elections += 1;
+        }
+    }
+}
+
 fn parse_applied(fields: &Value) -> Option<Report> {
     let index = integer(&fields["index"]).filter(|index| (0..=MAX_INDEX).contains(index))?;
     Some(Report::Applied {
