@@ -23,11 +23,11 @@ fn plots_cover_their_axis_and_do_not_depend_on_the_way_to_a_time() {
         for panel in &first {
             let plot = plot(panel);
             let times = || plot.series.iter().flat_map(|series| &series.points).map(|(at, _)| *at);
-            let (start, end) = (times().min().unwrap(), times().max().unwrap());
+            let (start, end) = times().min().zip(times().max()).expect("the plot has points");
             // A line begins with its first average. Dots are as sparse as the requests.
             let parts = if plot.series[0].is_line { 25 } else { 4 };
             let slack = Micros(plot.to.since(plot.from).0 / parts).max(Micros::secs(1));
-            let ends_early = plot.series[0].is_line && end + slack < plot.to.min(player.timeline().now());
+            let ends_early = plot.series[0].is_line && end + Micros::secs(1) < plot.to.min(player.timeline().now());
             if start > plot.from + slack || ends_early {
                 problems.push(format!("{name}: {} covers {start:?}..{end:?} of {:?}", panel.id, plot.from..plot.to));
             }
