@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 use zip::ZipArchive;
 
-/// What may still be written.
+/// Limits the size and the number of the files that are written.
 #[derive(Clone, Copy)]
 pub struct Budget {
     max_mb: u64,

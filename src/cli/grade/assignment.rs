@@ -115,8 +115,11 @@ impl Assignment {
     }
 
     pub fn stage_names(&self) -> Vec<String> {
-        let stages = super::exercise::stages(&self.document).ok().filter(|_| matches!(self.task, Task::Stages { .. }));
-        stages.into_iter().flatten().map(|stage| stage.name).collect()
+        if !matches!(self.task, Task::Stages { .. }) {
+            return Vec::new();
+        }
+        let stages = super::exercise::stages(&self.document).unwrap_or_default();
+        stages.into_iter().map(|stage| stage.name).collect()
     }
 
     /// Returns how long one submission's processes run, or 0 if time is simulated.

@@ -46,7 +46,7 @@ impl Entry {
             None => (Lms::Canvas, CANVAS.captures(&name)?),
         };
         let part = |index: usize| parts.get(index).map(|part| part.as_str().to_owned());
-        let own_name = part(3).or_else(|| part(5)).filter(|_| !path.is_dir()).unwrap_or_default();
+        let own_name = if path.is_dir() { String::new() } else { part(3).or_else(|| part(5)).unwrap_or_default() };
         Some(Entry { lms, student: part(1)?, id: part(2)?, own_name, attachment: part(4) })
     }
 

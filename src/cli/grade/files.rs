@@ -36,10 +36,10 @@ impl Files {
         let (root, files) = descend(path).map_err(unreadable)?;
         let (archives, beside): (Vec<PathBuf>, Vec<PathBuf>) =
             files.iter().cloned().partition(|file| has_extension(file, &["zip"]));
-        let has_code = || list(&root).iter().any(|file| is_code(file));
-        let ([archive], false) = (&archives[..], has_code()) else {
+        if archives.len() != 1 || list(&root).iter().any(|file| is_code(file)) {
             return Ok(Files { root, files, beside: Vec::new(), is_from_download: false, folders: Vec::new() });
-        };
+        }
+        let archive = &archives[0];
         let name = archive.file_name().unwrap_or_default();
         let folder = archive::unpack(archive, Budget::SUBMISSION)
             .map_err(|error| SourceError::Unreadable(name.into(), error))?;
@@ -84,8 +84,10 @@ impl Files {
     }
 
     fn relative<'a>(&self, file: &'a Path) -> &'a Path {
-        let inside = file.strip_prefix(&self.root).ok().filter(|_| file != self.root);
-        inside.unwrap_or(Path::new(file.file_name().unwrap_or_default()))
+        match file.strip_prefix(&self.root) {
+            Ok(inside) if file != self.root => inside,
+            _ => Path::new(file.file_name().unwrap_or_default()),
+        }
     }
 }
 

@@ -77,9 +77,9 @@ impl Gradebook<'_> {
         let name = |submission: &Submission| {
             let name = printable(&submission.name, MAX_TABLE_NAME_CHARS);
             let namesakes = self.rows.iter().filter(|(other, _)| other.name == submission.name).count();
-            match submission.id.as_ref().filter(|_| namesakes > 1) {
-                Some(id) => format!("{name} ({})", printable(id, MAX_TABLE_NAME_CHARS)),
-                None => name,
+            match &submission.id {
+                Some(id) if namesakes > 1 => format!("{name} ({})", printable(id, MAX_TABLE_NAME_CHARS)),
+                _ => name,
             }
         };
         let mut lines = vec![["submission", "result", "score", "reason"].map(str::to_owned)];
@@ -142,8 +142,12 @@ impl Gradebook<'_> {
         let has_emails = self.rows.iter().any(|(submission, _)| submission.email.is_some());
         let has_ids = self.rows.iter().any(|(submission, _)| submission.id.is_some());
         let mut header = vec!["submission", "result", "score", "max_score", "reason", "ignored", "replay"];
-        header.extend(has_emails.then_some("email"));
-        header.extend(has_ids.then_some("id"));
+        if has_emails {
+            header.push("email");
+        }
+        if has_ids {
+            header.push("id");
+        }
         header.extend(self.stages.iter().map(String::as_str));
         let mut rows = vec![header.into_iter().map(text_cell).collect()];
         for (submission, mark) in &self.rows {
@@ -156,8 +160,12 @@ impl Gradebook<'_> {
                 text_cell(&mark.ignored.join("; ")),
                 self.replay(mark).unwrap_or_default(),
             ];
-            row.extend(has_emails.then(|| text_cell(submission.email.as_deref().unwrap_or_default())));
-            row.extend(has_ids.then(|| text_cell(submission.id.as_deref().unwrap_or_default())));
+            if has_emails {
+                row.push(text_cell(submission.email.as_deref().unwrap_or_default()));
+            }
+            if has_ids {
+                row.push(text_cell(submission.id.as_deref().unwrap_or_default()));
+            }
             for index in 0..self.stages.len() {
                 row.push(
                     mark.stages.get(index).map_or(String::new(), |(_, has_passed)| u8::from(*has_passed).to_string()),

@@ -24,7 +24,7 @@ pub fn source_of(submissions: &[Submission]) -> Result<Lms, CliError> {
 }
 
 impl Gradebook<'_> {
-    /// A submission without a verdict gets no grade, so that importing does not hand out a 0 that nobody has reviewed.
+    /// A submission without a verdict gets no grade, so that importing does not hand out an unreviewed 0.
     pub fn write_lms_csv(&self, lms: Lms, out: Output) -> Result<(), CliError> {
         let header = match lms {
             Lms::Moodle => {

@@ -59,7 +59,10 @@ pub fn run(start: Moment, runs: u32, sharding: &Sharding, options: Options) -> R
         ..RunSummary::default()
     };
     let unfinished = indices.get(summaries.len());
-    if let (Some(index), Some(timeout), true) = (unfinished, options.timeout, stopwatch.has_expired()) {
+    if let Some(index) = unfinished
+        && let Some(timeout) = options.timeout
+        && stopwatch.has_expired()
+    {
         summaries.push(inconclusive(*index, format!("the test reached its --timeout of {timeout}.")));
     } else if let Some(index) = unfinished {
         progress.set_style(style("{spinner} Found a violation. Shrinking its faults…"));

@@ -144,7 +144,9 @@ pub(crate) fn warnings(world: &World) -> Vec<String> {
         }
         _ => ("messages", "the extra field \"messages\" in read_ok"),
     };
-    rejected.extend(lints.iter().any(|(_, lint)| lint.read_fields.contains(&extra_field)).then_some(complaint));
+    if lints.iter().any(|(_, lint)| lint.read_fields.contains(&extra_field)) {
+        rejected.push(complaint);
+    }
     rejected.sort_unstable();
     rejected.dedup();
     rejected.truncate(MAX_REJECTED);
