@@ -15,7 +15,7 @@ schema! {
         pub speed: f64,
         /// The time at which it opens. Defaults to 8 s of playback.
         pub at: Option<Time> [silent],
-        /// The values that are set before the run starts, by parameter or as `GROUP.SETTING`.
+        /// The values that are set before the run starts, by parameter, as `GROUP.SETTING` or as `CALLER.CALLEE.SETTING`.
         pub settings: Settings [silent],
         /// The supporting groups, which are drawn only while one of their nodes is down.
         pub hidden: Vec<String> [silent],
@@ -77,11 +77,11 @@ schema! {
         pub label: String,
         /// The group whose nodes offer it, each in place of that group in `action`. Otherwise it is below the canvas.
         pub group: Option<String> [silent],
-        /// What the button does.
+        /// The action that a click performs.
         pub action: SimAction,
         /// Whether a `set` action adds its value to the current one, so that it can be repeated.
         pub adds: bool [silent],
-        /// Whether it ends a fault.
+        /// Whether the action is a repair, after which the answer can show `lasting`.
         pub repairs: bool [silent],
         /// The sentence that says what the visitor did. `{node}` is the name of its node.
         pub text: String,

@@ -1,5 +1,6 @@
 //! Applies the values that a link or a lesson step sets before a run starts.
 
+use crate::common::calls::call_settings_kind;
 use crate::model::names::Spelling;
 use crate::sim::{MAX_DURATION, Micros, Value};
 
@@ -18,7 +19,8 @@ const DURATION_SETTING: &str = "duration";
 
 impl Document {
     /// Returns the document with values set before the start. A name is a parameter, `GROUP.SETTING`, a key of a group
-    /// such as `GROUP.count`, `events` or `duration`. Scheduled changes to those settings are removed, because the user's value takes
+    /// such as `GROUP.count`, `CALLER.CALLEE.SETTING`, `events` or `duration`.
+    /// Scheduled changes to those settings are removed, because the user's value takes
     /// precedence, as it does during a run (see `run/overrides.rs`).
     ///
     /// # Errors
@@ -31,16 +33,17 @@ impl Document {
 
     /// Like [`Document::with_settings`], without the cost of copying the lesson.
     pub(super) fn check_settings(&self, settings: &[(String, Value)]) -> Result<(), Problem> {
-        self.groups_with(settings).map(drop)
+        self.structure_with(settings).map(drop)
     }
 
-    pub(crate) fn groups_with(&self, settings: &[(String, Value)]) -> Result<Vec<Group>, Problem> {
+    /// Returns only the groups, regions and links of [`Document::with_settings`].
+    pub(crate) fn structure_with(&self, settings: &[(String, Value)]) -> Result<Document, Problem> {
         let Document { name, title, groups, regions, links, .. } = self;
         let (name, title, groups, regions, links) =
             (name.clone(), title.clone(), groups.clone(), regions.clone(), links.clone());
         let mut document = Document { name, title, groups, regions, links, ..Document::blank() };
         self.apply_settings(settings, &mut document)?;
-        Ok(document.groups)
+        Ok(document)
     }
 
     fn apply_settings(&self, settings: &[(String, Value)], document: &mut Document) -> Result<(), Problem> {
@@ -75,7 +78,7 @@ impl Document {
                 }
             }
         }
-        if document.groups != self.groups {
+        if document.groups != self.groups || document.links != self.links {
             document.structure_problems().into_iter().next().map_or(Ok(()), Err)?;
             document.templates()?;
         }
@@ -89,7 +92,21 @@ impl Document {
         remove_scheduled_changes(document, self, parameter);
     }
 
+    /// Changes a setting of an arrow. A plain link becomes an arrow.
+    pub(super) fn set_on_arrow(&mut self, from: &str, to: &str, setting: &str, value: &Value) -> Result<(), Problem> {
+        let Some(link) = self.links.iter_mut().find(|link| link.between.0 == from && link.between.1 == to) else {
+            let message = tr!("no link leads from {} to {}", excerpt(from), excerpt(to));
+            return Err(Problem::of(ProblemKind::InvalidValue, "", message));
+        };
+        let (setting, value) = call_settings_kind().spell_setting(setting, value, Spelling::Released);
+        link.call.get_or_insert_default().insert(setting, value);
+        Ok(())
+    }
+
     fn set_in_group(&self, document: &mut Document, name: &str, key: &str, value: &Value) -> Result<(), Problem> {
+        if let Some((callee, setting)) = key.split_once('.') {
+            return document.set_on_arrow(name, callee, setting, value);
+        }
         let group = document.groups.iter_mut().find(|group| group.name == name);
         let unknown = || Problem::unknown("", "group", name, self.groups.iter().map(|group| &*group.name));
         let (group, kind) = group.zip(self.kind_of(name)).ok_or_else(unknown)?;

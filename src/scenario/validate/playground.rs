@@ -63,12 +63,8 @@ impl Document {
     }
 
     fn check_own_actions(&self, playground: &Playground, is_known_name: IsKnownName, reader: &mut Reader) {
-        if playground.actions.len() > MAX_ACTIONS {
-            return reader.report_in(
-                ProblemKind::LimitExceeded,
-                "playground.actions",
-                &tr!("{} is the limit", MAX_ACTIONS),
-            );
+        if !has_room("playground.actions", playground.actions.len(), MAX_ACTIONS, reader) {
+            return;
         }
         reader.for_each_item("playground.actions", playground.actions.len(), &mut |reader, index| {
             let own = &playground.actions[index];
@@ -86,12 +82,8 @@ impl Document {
     }
 
     fn check_remedies(&self, playground: &Playground, reader: &mut Reader) {
-        if playground.remedies.len() > MAX_REMEDIES {
-            return reader.report_in(
-                ProblemKind::LimitExceeded,
-                "playground.remedies",
-                &tr!("{} is the limit", MAX_REMEDIES),
-            );
+        if !has_room("playground.remedies", playground.remedies.len(), MAX_REMEDIES, reader) {
+            return;
         }
         reader.for_each_item("playground.remedies", playground.remedies.len(), &mut |reader, index| {
             let remedy = &playground.remedies[index];
@@ -102,4 +94,11 @@ impl Document {
             }
         });
     }
+}
+
+fn has_room(key: &str, count: usize, limit: usize, reader: &mut Reader) -> bool {
+    if count > limit {
+        reader.report_in(ProblemKind::LimitExceeded, key, &tr!("{} is the limit", limit));
+    }
+    count <= limit
 }
