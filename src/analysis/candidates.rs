@@ -44,13 +44,13 @@ impl Candidate {
 pub(super) fn candidates(evidence: &Evidence, document: &Document, limit: Micros) -> Vec<Candidate> {
     let world = evidence.world;
     let distances = distances(evidence);
-    let leads_to_trouble = |group| {
+    let leads_to_trouble = Vec::from_iter(evidence.groups().map(|group| {
         evidence.downstream(group).iter().zip(&distances).any(|(is_below, distance)| *is_below && *distance == 0)
-    };
+    }));
     let mut ranked = Vec::new();
     for ((index, group), template) in (0..).zip(&document.groups).zip(world.templates()) {
         let distance = distances[index as usize];
-        if distance > MAX_DISTANCE && !leads_to_trouble(index) {
+        if distance > MAX_DISTANCE && !leads_to_trouble[index as usize] {
             continue;
         }
         let suspect = Suspect {
@@ -70,14 +70,16 @@ pub(super) fn candidates(evidence: &Evidence, document: &Document, limit: Micros
         if !evidence.role(index).has_call_settings() {
             continue;
         }
-        for &(callee, _) in template.calls.iter().filter(|(callee, _)| distance == 0 || leads_to_trouble(*callee)) {
+        for &(callee, _) in
+            template.calls.iter().filter(|(callee, _)| distance == 0 || leads_to_trouble[*callee as usize])
+        {
             let arrow = Suspect {
                 name: format!("{} → {}", suspect.name, evidence.name(callee)),
                 value: &|setting| call_setting(world, [index, callee], setting, world.preset(index, setting)),
                 shrinkage: None,
                 ..suspect
             };
-            let rank = if leads_to_trouble(callee) { distances[callee as usize] } else { MAX_DISTANCE + 1 };
+            let rank = if leads_to_trouble[callee as usize] { distances[callee as usize] } else { MAX_DISTANCE + 1 };
             for fix in fixes::of_arrow(&arrow) {
                 let callee = Some(document.groups[callee as usize].name.clone());
                 ranked.push((rank, Candidate { group: group.name.clone(), callee, fix }));

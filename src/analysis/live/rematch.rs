@@ -18,6 +18,8 @@ const MAX_UNITS: u64 = 2_000;
 const MAX_RATIO: f64 = 0.75;
 /// The smallest difference between two counts, or in units between two times, unless one run has no failure at all.
 const MIN_DIFFERENCE: f64 = 3.0;
+/// Two counts must also differ by more than two Poisson samples of one rate would.
+const STANDARD_ERRORS: f64 = 2.0;
 
 /// What two versions are compared on. Durations are in microseconds.
 #[derive(Clone)]
@@ -56,7 +58,8 @@ impl Score {
 
     fn of_counts(yardstick: Yardstick, counts: [u64; 2]) -> Score {
         let is_grave = matches!(yardstick, Yardstick::Violation(_) | Yardstick::Failed);
-        let resolution = if is_grave && counts.contains(&0) { 1.0 } else { MIN_DIFFERENCE };
+        let chance = STANDARD_ERRORS * ((counts[0] + counts[1]) as f64).sqrt();
+        let resolution = if is_grave && counts.contains(&0) { 1.0 } else { chance.max(MIN_DIFFERENCE) };
         Score::new(yardstick, counts.map(|count| count as f64), resolution)
     }
 
@@ -77,7 +80,11 @@ pub(crate) struct Rematch {
 impl Rematch {
     /// Returns `None` unless both runs have an action.
     pub fn new(before: &Timeline, after: &Timeline) -> Option<Rematch> {
-        let instruments = Rc::new(Instruments::of(before));
+        let mut instruments = Instruments::of(before);
+        // Another design may have other components.
+        let others = Instruments::of(after).indicators;
+        instruments.indicators.retain(|own| others.iter().any(|other| other.kind == own.kind));
+        let instruments = Rc::new(instruments);
         let limit = before.actions().first()?.at + instruments.units(MAX_UNITS);
         let until = limit.min(before.actions().last()?.at + instruments.units(HORIZON_UNITS));
         let tracks = [Track::before(before, instruments.clone(), 0)?, Track::before(after, instruments, 0)?];

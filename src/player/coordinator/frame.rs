@@ -20,6 +20,7 @@ const NO_MORE_EVENTS: &str = "The simulation has no more events.";
 impl Player {
     /// Advances by `seconds` of wall-clock time. Returns whether another frame is needed even without a further action.
     pub fn frame(&mut self, seconds: f64) -> bool {
+        let start = self.wall_time();
         let is_moving = self.advance(seconds);
         // A frame that changed anything has already moved the pinned run, in `sync`.
         if !self.dirty {
@@ -28,10 +29,14 @@ impl Player {
         is_moving
             | self.is_baseline_behind()
             | self.advance_analysis()
-            | self.advance_play()
+            | self.advance_play(start)
             | self.viewport.advance_slide(seconds.clamp(0.0, MAX_FRAME_SECONDS))
             | self.advance_check()
             | self.advance_guide(seconds.clamp(0.0, MAX_FRAME_SECONDS))
+    }
+
+    pub(in crate::player) fn wall_time(&self) -> Option<f64> {
+        self.clock.map(|clock| clock())
     }
 
     fn advance(&mut self, seconds: f64) -> bool {

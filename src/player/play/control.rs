@@ -16,8 +16,12 @@ use super::Mode;
 use super::growth::growing_groups;
 use super::remedies::Suggestions;
 
-/// The steps that an answer or a search for remedies takes in a frame.
-const STEPS_PER_FRAME: u64 = 4_000;
+/// Answers and searches run in slices of this many steps, until the frame has used its time. Without a clock, a frame has
+/// a fixed number of slices.
+const STEPS_PER_SLICE: u64 = 1_000;
+const FRAME_BUDGET_MS: f64 = 9.0;
+const SLICES_WITHOUT_CLOCK: u32 = 4;
+const MAX_SLICES: u32 = 64;
 
 /// A new run starts this far in, so that it has a leader and a history. In seconds of playback.
 const WARM_UP_SECONDS: f64 = 8.0;
@@ -278,12 +282,29 @@ impl Player {
         self.is_following() || self.narrator.wanted_request.is_some()
     }
 
-    /// Continues the answer, and then the search for remedies. Returns whether there was work to do.
-    pub(in crate::player) fn advance_play(&mut self) -> bool {
+    /// Works for the rest of a frame that began at this wall-clock time. Returns whether there was work to do.
+    pub(in crate::player) fn advance_play(&mut self, frame_start: Option<f64>) -> bool {
+        for slice in 1..=MAX_SLICES {
+            if !self.advance_slice() {
+                return slice > 1;
+            }
+            let is_spent = match self.wall_time().zip(frame_start) {
+                Some((now, start)) => now - start >= FRAME_BUDGET_MS,
+                None => slice == SLICES_WITHOUT_CLOCK,
+            };
+            if is_spent {
+                break;
+            }
+        }
+        true
+    }
+
+    /// Continues the answer, and then the search for remedies.
+    fn advance_slice(&mut self) -> bool {
         if self.state.seeker.is_seeking() || self.search.is_running() || self.is_watching() || !self.has_play_frame() {
             return false;
         }
-        if self.play.advance_answer(&self.timeline, STEPS_PER_FRAME) {
+        if self.play.advance_answer(&self.timeline, STEPS_PER_SLICE) {
             return true;
         }
         if !self.is_in_play() || self.play.answer().is_none() && self.play.replay.is_none() {
@@ -292,6 +313,6 @@ impl Player {
         if self.play.suggestions.is_none() {
             self.play.suggestions = Suggestions::new(&self.timeline, self.faults(), self.base_speed()).map(Box::new);
         }
-        self.play.suggestions.as_mut().is_some_and(|suggestions| suggestions.advance(STEPS_PER_FRAME))
+        self.play.suggestions.as_mut().is_some_and(|suggestions| suggestions.advance(STEPS_PER_SLICE))
     }
 }

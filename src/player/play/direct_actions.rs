@@ -129,7 +129,24 @@ pub fn direct_actions(player: &Player, target: Target) -> Vec<MenuEntry> {
         repairs.extend(playground_actions(player, Some(node.id)));
     }
     repairs.extend(others);
+    repairs.extend(node.and_then(|node| zone_action(world, node)));
     repairs
+}
+
+/// Returns the outage of a node's zone, or its end, if another zone has nodes too.
+fn zone_action(world: &World, node: &Node) -> Option<MenuEntry> {
+    let zone = world.zones().get(node.zone?)?.name.to_string();
+    let servers = || world.nodes().map(|(_, node)| node).filter(|node| CallRole::of(node.kind).serves_requests());
+    if !CallRole::of(node.kind).serves_requests() || servers().all(|other| other.zone == node.zone) {
+        return None;
+    }
+    let is_down = servers().filter(|other| other.zone == node.zone).all(|other| other.status == Status::Crashed);
+    let (label, action) = if is_down {
+        (tr!("Restart all of {zone}"), SimAction::Restart { node: zone })
+    } else {
+        (tr!("Take {zone} down"), SimAction::Kill { node: zone, disk: false })
+    };
+    Some(MenuEntry { group: String::new(), label, key: None, action: Action::Act(action), idle: None })
 }
 
 /// Returns whether a node's own work takes long enough, beside its links' delays, for a slowdown to show.

@@ -8,7 +8,7 @@ use crate::player::Player;
 use crate::player::export::animation::playback_time;
 use crate::player::text::translated;
 use crate::scenario::Remedy;
-use crate::sim::{Time, Value};
+use crate::sim::Time;
 use crate::timeline::{Cursor, TimedAction, Timeline};
 
 const MAX_OFFERS: usize = 3;
@@ -51,7 +51,11 @@ impl Suggestions {
         if self.search.is_finished() {
             return false;
         }
+        let known = self.search.found.tested.len();
         self.search.advance(budget);
+        if self.search.found.tested.len() == known && !self.search.is_finished() {
+            return true;
+        }
         for tested in self.search.found.best() {
             let room = MAX_OFFERS - self.offered.len();
             let is_due = if self.search.is_finished() { room > 0 } else { room > 1 && tested.gain >= CLEAR_GAIN };
@@ -65,8 +69,7 @@ impl Suggestions {
 
 pub(super) fn is_in_use(remedy: &Remedy, run: &BaselineRun) -> bool {
     // A link may spell a name or a value differently, so it is their results that are compared.
-    let groups = |settings: &[(String, Value)]| run.document.groups_with(settings);
-    groups(&run.settings) == groups(&remedy.applied_to(&run.settings))
+    run.document.structure_with(&run.settings) == run.document.structure_with(&remedy.applied_to(&run.settings))
 }
 
 /// Returns the index and the label of each remedy that the run does not have yet.

@@ -6,7 +6,7 @@ use crate::player::Player;
 use crate::player::export::animation::playback_time;
 use crate::player::parts::build_timeline;
 use crate::player::queries::differences::differences;
-
+use crate::scenario::Playground;
 use crate::sim::{Status, Time};
 use crate::timeline::{Cursor, Moment, TimedAction, Timeline};
 
@@ -88,7 +88,9 @@ impl Player {
         let Some(mut with) = remedies::apply(self, index, without.clone()) else { return };
         // The ID of a message means nothing in another run.
         with.actions.retain(|timed| timed.act.message().is_none());
-        if self.timeline.playground().is_some() {
+        if let Some(playground) = self.timeline.playground()
+            && !follow_the_names(playground, &mut with)
+        {
             follow_the_leader(&without, &mut with);
         }
         if let Some(replay) = self.new_replay(without, with) {
@@ -136,6 +138,22 @@ impl Player {
         display.pinned = Some(replay.without.clone());
         (replay.with.clone().into_moment(cursor), display.without_history())
     }
+}
+
+/// Another design can replace a node by one with the same display name. This aims the actions at that one, and returns
+/// whether there was any.
+fn follow_the_names(playground: &Playground, with: &mut BaselineRun) -> bool {
+    let Ok(timeline) = build_timeline(with.clone()) else { return false };
+    let exists = |name: &str| timeline.run().world.find_released(name).is_some();
+    let namesake = |name: &str| {
+        let shown = playground.names.get(&name.to_owned())?;
+        let (other, _) = playground.names.iter().find(|(other, own)| *own == shown && exists(other))?;
+        if exists(name) { None } else { Some(other.clone()) }
+    };
+    for timed in &mut with.actions {
+        timed.act = timed.act.clone().map_targets(|name| namesake(name).unwrap_or_else(|| name.to_owned()));
+    }
+    with.actions != timeline.actions()
 }
 
 /// A change can make another node the leader. This swaps the two in the actions, so that the faults hit the same roles.

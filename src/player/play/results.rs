@@ -21,6 +21,9 @@ pub(super) fn describe(replay: &Replay, timeline: &Timeline) -> AnswerModel {
         _ if matches!(scores[0], Score { yardstick: Yardstick::Violation(_), is_better: None, .. }) => {
             tr!("It is not enough.")
         }
+        (Some(true), None) if fails_as_before(&scores[0]) && main.is_some_and(is_outage_time) => {
+            tr!("The change helps, but only in part.")
+        }
         (Some(true), _) if fails_as_before(&scores[0]) => tr!("It is not enough."),
         (None, _) if replay.rematch.is_harmless() => tr!("Nothing broke in either run."),
         (None, _) => tr!("It makes no real difference."),
@@ -68,6 +71,10 @@ pub(super) fn describe(replay: &Replay, timeline: &Timeline) -> AnswerModel {
         remedies: Vec::new(),
         is_replay: true,
     }
+}
+
+fn is_outage_time(score: &Score) -> bool {
+    matches!(score.yardstick, Yardstick::Problem(_) | Yardstick::Unhealthy)
 }
 
 fn fails_as_before(score: &Score) -> bool {

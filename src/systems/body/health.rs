@@ -58,22 +58,18 @@ pub(super) const HEALTH: Health = Health {
 };
 
 fn margin(census: &Census) -> Option<String> {
-    if census.node.kind == "heart" {
-        return Some(tr!("Only the heart moves the blood, which carries oxygen to every organ."));
-    }
-    if census.node.kind == "lungs" {
-        return Some(tr!("Only the lungs bring oxygen in and let CO₂ out."));
-    }
-    if census.node.kind == "brain" {
-        return Some(tr!("The brain measures the blood, and tells the lungs how fast to breathe."));
-    }
-    if census.setting("part") == "kidney" {
-        return Some(tr!("Kidneys share the work of clearing urea, which builds up only slowly."));
-    }
-    if census.setting("part") == "liver" {
-        return Some(tr!("The liver supplies sugar between meals, and the blood holds a reserve."));
-    }
-    Some(tr!("The brain gets its oxygen from the heart and the lungs, not from this organ."))
+    Some(match census.node.kind {
+        "heart" => tr!("Only the heart moves the blood, which carries oxygen to every organ."),
+        "lungs" => tr!("Only the lungs bring oxygen in and let CO₂ out."),
+        "brain" => tr!("The brain measures the blood, and tells the lungs how fast to breathe."),
+        _ if census.setting("part") == "kidney" => {
+            tr!("Kidneys share the work of clearing urea, which builds up only slowly.")
+        }
+        _ if census.setting("part") == "liver" => {
+            tr!("The liver supplies sugar between meals, and the blood holds a reserve.")
+        }
+        _ => tr!("The brain gets its oxygen from the heart and the lungs, not from this organ."),
+    })
 }
 
 fn brain(scope: &Scope) -> Condition {

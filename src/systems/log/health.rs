@@ -14,14 +14,12 @@ pub(super) const HEALTH: Health = Health {
 };
 
 fn margin(census: &Census) -> Option<String> {
-    if census.node.kind == "log-consumer" {
-        return Some(tr!("The group rebalances its partitions, and each new owner resumes at the committed offset."));
-    }
-    if census.node.kind == "log-producer" {
-        return Some(tr!("The log decouples them: consumers keep reading whatever has been stored."));
-    }
-    if census.node.kind == "log-broker" {
-        return Some(tr!("Each partition is stored on one broker, and is available only while that broker is."));
-    }
-    None
+    Some(match census.node.kind {
+        "log-consumer" => {
+            tr!("The group rebalances its partitions, and each new owner resumes at the committed offset.")
+        }
+        "log-producer" => tr!("The log decouples them: consumers keep reading whatever has been stored."),
+        "log-broker" => tr!("Each partition is stored on one broker, and is available only while that broker is."),
+        _ => return None,
+    })
 }

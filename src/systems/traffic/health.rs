@@ -87,6 +87,10 @@ fn routing(census: &Census, caller: &Node) -> String {
     if census.is_out() && number("breaker") > 0 {
         return tr!("Calls from {name} keep going to it until {} in a row have failed.", number("breaker"));
     }
+    let mut neighbors = census.node.links.iter().filter_map(|link| census.world.node(link.to));
+    if census.is_out() && neighbors.any(|node| CallRole::of(node.kind) == CallRole::Autoscaler) {
+        return tr!("Calls from {name} keep going to it unless the autoscaler removes it.");
+    }
     if census.is_out() {
         return tr!("Nothing tells {name} that it is gone, so it stays in the rotation.");
     }

@@ -129,7 +129,7 @@ impl Viewport {
             return Some(center.offset(0.0, -1.0, self.screen_radius(node) + 4.0));
         };
         if self.layout.card_groups().templates.contains(&node.template) {
-            return Some(center.offset(0.0, 1.0, half.y - 8.0));
+            return Some(center.offset(0.0, 1.0, half.y - 12.0));
         }
         Some(crate::scene::station_center(center, half))
     }

@@ -134,3 +134,33 @@ fn a_mistake_in_a_playground_is_reported_with_its_key() {
         assert!(problems[0].to_string().starts_with(key), "{}", problems[0]);
     }
 }
+
+#[test]
+fn another_design_meets_the_faults_at_the_nodes_of_the_same_names() {
+    let mut player = playground("shared-state");
+    player.dispatch(kill("copy-2"));
+    try_remedy(&mut player, "A CRDT counter");
+    assert_eq!(Action::Act(player.timeline().actions()[0].act.clone()), kill("free-2"));
+    assert!(!text(&player).contains("primary"), "{}", text(&player));
+}
+
+#[test]
+fn requests_reach_the_database_when_every_cache_is_lost() {
+    let mut player = playground("cache");
+    player.dispatch(kill("lookaside"));
+    watch(&mut player, 30);
+    assert!(text(&player).contains("met a full queue at database"), "{}", text(&player));
+    try_remedy(&mut player, "A larger database");
+    watch(&mut player, 30);
+    assert_eq!(failures(&player), 0);
+}
+
+#[test]
+fn a_node_takes_its_zone_down_and_brings_it_back() {
+    let mut player = playground("cloud");
+    for (name, label) in [("host-1", "Take north-b down"), ("front-2", "Restart all of north-b")] {
+        let entry = direct_actions(&player, Target::Node(node(&player, name))).pop().unwrap();
+        assert_eq!(entry.label, label);
+        player.dispatch(entry.action);
+    }
+}
