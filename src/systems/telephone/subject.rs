@@ -13,6 +13,7 @@ use super::protocol::{CallEvent, Cause, IsupMessage, Q931Message};
 pub(super) const SUBJECTS: &[Subject] = &[
     Subject { id: "circuits", cards, message, event },
     Subject { id: "circuit-use", cards: use_cards, message, event },
+    Subject { id: "detours", cards: use_cards, message: detour_message, event },
 ];
 
 /// A larger trunk is drawn as a gauge.
@@ -129,6 +130,27 @@ fn message(_: &Scope, _: [NodeId; 2], message: &Message) -> Option<String> {
         Message::Trunk(IsupMessage::Iam { call, cic, .. }) => tr!("call {} on circuit {cic}", number(call)),
         _ => return None,
     })
+}
+
+/// Words call setups, and the confirmations that a transit exchange passes back. It leaves out all other messages, so
+/// that a story that follows an ACM follows a detour that succeeds.
+fn detour_message(scope: &Scope, [from, to]: [NodeId; 2], message: &Message) -> Option<String> {
+    Some(match *message {
+        Message::Trunk(IsupMessage::Iam { call, .. }) => tr!("call {}", number(call)),
+        Message::Trunk(IsupMessage::Acm { cic }) => match transit_call(scope, from, to, cic) {
+            Some(call) => tr!("call {} rings", number(call)),
+            None => String::new(),
+        },
+        _ => String::new(),
+    })
+}
+
+/// Returns the call on a circuit to `peer`, if it also holds a circuit on another trunk of the exchange.
+fn transit_call(scope: &Scope, exchange: NodeId, peer: NodeId, cic: u32) -> Option<u64> {
+    let switch = &scope.get::<Exchange>(exchange)?.state?.switch;
+    let (_, call) = switch.circuits(peer).find(|(other, _)| *other == cic)?;
+    let mut others = switch.neighbours().filter(|other| *other != peer).flat_map(|other| switch.circuits(other));
+    others.any(|(_, other)| other == call).then_some(call)
 }
 
 fn event(scope: &Scope, node: NodeId, event: &Event) -> Option<String> {
