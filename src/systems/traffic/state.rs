@@ -61,10 +61,15 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     panels.extend(zones::panels(scope, &servers));
     let fan_out = tasks::FanOut::find(&servers);
     let tail = fan_out.as_ref().and_then(|fan_out| tail::panel(scope, fan_out));
+    let calls = match &fan_out {
+        Some(fan_out) if tail.is_some() => tail::calls_panel(scope, fan_out),
+        _ => None,
+    };
     let others = fan_out.map(|fan_out| tasks::panel(scope, &fan_out)).into_iter().chain(load::panels(scope, &servers));
     // Next to the tail, a row for each of many servers is only a detail.
     let highest = if tail.is_some() { PanelPriority::Detail } else { PanelPriority::Overview };
     panels.extend(tail);
+    panels.extend(calls);
     panels.extend(others.map(|panel| Panel { priority: panel.priority.max(highest), ..panel }));
     panels
 }

@@ -1,7 +1,5 @@
 //! Servers as cards: what their cores run, and how many of their calls have been answered.
 
-use std::ops::Range;
-
 use crate::common::request::Message as Request;
 use crate::model::state::{
     Bar, Card, CardLine, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Label, Observer, Recorded, Scope, ratio,
@@ -22,7 +20,7 @@ const SEARCH_WINDOW: Micros = Micros::secs(3);
 /// A finished search stays on the card until its response has reached the client.
 const LINGER: Micros = Micros::ms(200);
 /// A search that has taken longer than this many median calls is drawn as a problem.
-const SLOW_FACTOR: u64 = 6;
+pub(super) const SLOW_FACTOR: u64 = 6;
 
 /// Returns the name of the clients whose class a request has.
 fn origin<'a>(scope: &Scope<'a>, message: &Message) -> Option<&'a str> {
@@ -72,13 +70,36 @@ pub(super) fn queue_cards(scope: &Scope) -> Vec<Card> {
 
 /// A request that a server has fanned out.
 #[derive(Clone)]
-struct Search {
+pub(super) struct Search {
     root: NodeId,
-    started_at: Time,
-    /// The attempt numbers of its calls, which are consecutive.
-    attempts: Range<u64>,
-    replies: u64,
-    finished_at: Option<Time>,
+    pub started_at: Time,
+    pub calls: Vec<Call>,
+    pub finished_at: Option<Time>,
+}
+
+/// One of the calls of a search.
+#[derive(Clone)]
+pub(super) struct Call {
+    attempt: u64,
+    pub hedge: Option<Hedge>,
+    /// When the first reply to either attempt is due at the root. Observers see sends, but not arrivals.
+    pub reply_due: Option<Time>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Hedge {
+    attempt: u64,
+    pub sent_at: Time,
+}
+
+impl Call {
+    pub fn is_answered(&self, at: Time) -> bool {
+        self.reply_due.is_some_and(|due| due <= at)
+    }
+
+    fn has_attempt(&self, attempt: u64) -> bool {
+        self.attempt == attempt || self.hedge.is_some_and(|hedge| hedge.attempt == attempt)
+    }
 }
 
 /// The searches in progress, oldest first. With a wide fan-out, the log is too short to hold a slow one.
@@ -94,10 +115,10 @@ impl Search {
     }
 
     fn gauge(&self, quorum: u64, slow: Micros, now: Time) -> CardLine {
-        let total = self.attempts.end - self.attempts.start;
+        let total = self.calls.len() as u64;
         let needed = if quorum == 0 { total } else { quorum.min(total) };
-        // Replies are counted when they are sent, and the reply to a hedged call is not counted at all.
-        let done = if self.finished_at.is_some() { needed } else { self.replies.min(needed.saturating_sub(1)) };
+        let replies = self.calls.iter().filter(|call| call.is_answered(now)).count() as u64;
+        let done = if self.finished_at.is_some() { needed } else { replies.min(needed.saturating_sub(1)) };
         let took = self.finished_at.unwrap_or(now).since(self.started_at);
         let hue = if self.finished_at.is_some() { Hue::Good } else { Hue::Series(0) };
         let label = Label::new(format_tenths(took));
@@ -106,6 +127,12 @@ impl Search {
 }
 
 impl Searches {
+    /// Returns the first search on a root's card, or its latest search if the card is empty.
+    pub fn oldest(&self, root: NodeId, now: Time) -> Option<&Search> {
+        let own = || self.0.iter().filter(|search| search.root == root);
+        own().find(|search| search.is_current(now)).or_else(|| own().next_back())
+    }
+
     fn start(&mut self, root: NodeId, at: Time, world: &World) {
         let Some((_, config, _)) = world.node(root).and_then(|node| node.component::<Server>()) else { return };
         if config.fanout == 0 {
@@ -113,19 +140,23 @@ impl Searches {
         }
         self.0.retain(|search| search.is_current(at));
         if self.0.len() < MAX_SEARCHES {
-            self.0.push(Search { root, started_at: at, attempts: 0..0, replies: 0, finished_at: None });
+            self.0.push(Search { root, started_at: at, calls: Vec::new(), finished_at: None });
         }
     }
 
-    fn add_call(&mut self, root: NodeId, at: Time, attempt: u64) {
-        let Some(search) = self.0.last_mut() else { return };
-        if search.root != root || search.started_at != at {
+    /// Adds a call to the search that starts now, or a hedge to the search whose hedge delay ends now.
+    fn add_attempt(&mut self, root: NodeId, at: Time, attempt: u64, world: &World) {
+        let Some(latest) = self.0.last_mut() else { return };
+        if latest.root == root && latest.started_at == at {
+            latest.calls.push(Call { attempt, hedge: None, reply_due: None });
             return;
         }
-        if search.attempts.is_empty() {
-            search.attempts.start = attempt;
+        let Some((_, config, _)) = world.node(root).and_then(|node| node.component::<Server>()) else { return };
+        let is_due = |search: &&mut Search| search.root == root && at.since(search.started_at) == config.calling.hedge;
+        let Some(search) = self.0.iter_mut().find(is_due) else { return };
+        if let Some(call) = search.calls.iter_mut().find(|call| call.hedge.is_none() && !call.is_answered(at)) {
+            call.hedge = Some(Hedge { attempt, sent_at: at });
         }
-        search.attempts.end = attempt + 1;
     }
 }
 
@@ -134,11 +165,13 @@ impl Observer for Searches {
         match record.what {
             RecordKind::Served { .. } => self.start(record.node, record.at, world),
             RecordKind::Sent { message: Message::Request(Request::Request { attempt, .. }), .. } => {
-                self.add_call(record.node, record.at, attempt);
+                self.add_attempt(record.node, record.at, attempt, world);
             }
-            RecordKind::Sent { to, message: Message::Request(Request::Response { attempt }), .. } => {
+            RecordKind::Sent { to, due, message: Message::Request(Request::Response { attempt }) } => {
                 for search in self.0.iter_mut().filter(|search| search.root == to) {
-                    search.replies += u64::from(search.attempts.contains(&attempt));
+                    if let Some(call) = search.calls.iter_mut().find(|call| call.has_attempt(attempt)) {
+                        call.reply_due = Some(call.reply_due.unwrap_or(due).min(due));
+                    }
                 }
             }
             RecordKind::Measure { name: "gathered", value } => {
@@ -154,6 +187,9 @@ impl Observer for Searches {
 
     fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         usage.add_exclusive(self.0.capacity() * size_of::<Search>());
+        for search in &self.0 {
+            usage.add_exclusive(search.calls.capacity() * size_of::<Call>());
+        }
     }
 }
 

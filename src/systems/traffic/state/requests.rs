@@ -1,9 +1,9 @@
 //! Clients and servers as cards: how the latest requests ended, and where the requests go and wait.
 
 use crate::common::request::Message as Request;
-use crate::model::state::{Bar, Bubble, Card, CardLine, Chip, Hue, Instance, Label, Scope, ratio};
+use crate::model::state::{Bar, Bubble, Card, CardLine, Chip, Hue, Instance, Label, Scope, format_percent, ratio};
 use crate::model::{Message, Record, RecordKind};
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Dist, Micros, NodeId};
 
 use super::super::generator::LoadGenerator;
 use super::super::load_balancer::LoadBalancer;
@@ -24,14 +24,66 @@ pub fn count_samples(scope: &Scope, id: NodeId, metric: &str, duration: Micros) 
     scope.records(duration).filter(|record| record.node == id).filter(is_sample).count()
 }
 
-/// Shows how many requests each server has recently received, and its queue.
-pub fn shares(scope: &Scope) -> Vec<Card> {
-    let servers = scope.all::<Server>();
+/// Returns the number of requests that have reached a node within the last [`WINDOW`].
+fn count_received(scope: &Scope, id: NodeId) -> usize {
     let is_request = |record: &&Record| {
         matches!(record.what, RecordKind::Arrived { message: Message::Request(Request::Request { .. }), .. })
     };
-    let received = |id: NodeId| scope.records(WINDOW).filter(|record| record.node == id).filter(is_request).count();
-    let counts: Vec<usize> = servers.iter().map(|server| received(server.id)).collect();
+    scope.records(WINDOW).filter(|record| record.node == id).filter(is_request).count()
+}
+
+/// Returns the work that has recently reached a server, as a multiple of what its cores can do. Returns `None` unless
+/// its service time is constant or exponential.
+fn offered_load(scope: &Scope, server: &Instance<Server>) -> Option<f32> {
+    let machine = &server.node.machine;
+    let (Dist::Constant(mean) | Dist::Exponential { mean }) = machine.service else { return None };
+    let work = count_received(scope, server.id) as u64 * mean.0;
+    let capacity = scope.now().since(scope.window_start(WINDOW)).0 * u64::from(machine.cores);
+    Some(work as f32 / capacity.max(1) as f32)
+}
+
+/// Returns two rows with a square for each request. If they are too few, they end with the number of the rest.
+fn backlog_lines(count: usize, hue: Hue) -> [CardLine; 2] {
+    const ROW_LENGTH: usize = 6;
+    let mut chips = vec![Chip::solid("", hue); count.min(2 * ROW_LENGTH)];
+    if count > chips.len() {
+        // The number is as wide as two squares.
+        chips.truncate(2 * ROW_LENGTH - 2);
+        chips.push(Chip::light(format!("+{}", count - chips.len()), hue));
+    }
+    let second_row = chips.split_off(chips.len().min(ROW_LENGTH));
+    [chips, second_row].map(|row| CardLine::Chips(String::new(), row))
+}
+
+/// Shows each server's load against its capacity, and a square for each request that it has not finished.
+pub fn capacity_cards(scope: &Scope) -> Vec<Card> {
+    /// The load that fills the gauge.
+    const MAX_LOAD: f32 = 2.0;
+    let mut cards = Vec::new();
+    for server in scope.all::<Server>() {
+        let mut card = Card::new(server.id);
+        if server.state.is_none() {
+            cards.push(card);
+            continue;
+        }
+        if let Some(load) = offered_load(scope, &server) {
+            let text = tr!("load {}", format_percent(load));
+            let bar = Bar::new(Label::default(), (load / MAX_LOAD).min(1.0), Hue::Good.bad_if(load > 1.0), text);
+            card = card.line(CardLine::Gauge(Bar { threshold: Some(1.0 / MAX_LOAD), ..bar }));
+        }
+        // Under processor sharing, the backlog is in service rather than in the queue.
+        let waiting = server.node.queue_len() + server.node.serving().count();
+        let is_long = waiting >= LONG_QUEUE;
+        card.lines.extend(backlog_lines(waiting, Hue::Series(0).bad_if(is_long)));
+        cards.push(card.note(tr!("{waiting} waiting"), Hue::Plain.bad_if(is_long)));
+    }
+    cards
+}
+
+/// Shows how many requests each server has recently received, and its queue.
+pub fn shares(scope: &Scope) -> Vec<Card> {
+    let servers = scope.all::<Server>();
+    let counts: Vec<usize> = servers.iter().map(|server| count_received(scope, server.id)).collect();
     let most = counts.iter().copied().max().unwrap_or(0);
     let balancers = scope.all::<LoadBalancer>();
     let server_card = |(server, count): (&Instance<Server>, usize)| {

@@ -20,6 +20,7 @@ pub const SUBJECTS: &[Subject] = &[
     },
     Subject { id: "outcomes", cards: requests::outcomes, message: requests::message, ..Subject::NONE },
     Subject { id: "request-shares", cards: requests::shares, ..Subject::NONE },
+    Subject { id: "capacity", cards: requests::capacity_cards, ..Subject::NONE },
     Subject { id: "attempts", message: requests::message, ..Subject::NONE },
     Subject { id: "replies", cards: requests::phones, message: requests::plain_message, ..Subject::NONE },
     Subject { id: "running", cards: progress::core_cards, ..Subject::NONE },

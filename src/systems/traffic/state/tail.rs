@@ -5,8 +5,10 @@ use crate::model::state::{
     format_percent, ratio,
 };
 use crate::model::{Record, RecordKind, World};
-use crate::sim::{BlockList, CompactSort, MemoryUsage, Micros};
+use crate::sim::{BlockList, CompactSort, MemoryUsage, Micros, Time};
 
+use super::progress::{self, Searches};
+use super::requests::format_tenths;
 use super::tasks::FanOut;
 
 /// The number of bars for calls, and for requests.
@@ -89,4 +91,47 @@ pub fn panel(scope: &Scope, fan_out: &FanOut) -> Option<Panel> {
     let note = tr!("Each bar is a response time · red: over {}", format_duration(Micros(slow)));
     let diagram = Diagram { aspect: (1.5, 3.5), shapes, markers };
     Some(Panel::new("tail", PanelPriority::Main, title, note, Widget::Diagram(diagram)))
+}
+
+/// Returns a bar for each call of one search, which grows until the call is answered.
+pub fn calls_panel(scope: &Scope, fan_out: &FanOut) -> Option<Panel> {
+    /// The full height in median calls. It is fixed, so that searches can be compared.
+    const SCALE_FACTOR: u64 = 14;
+    /// The bars leave room on their left for the search's duration.
+    const LEFT: f32 = 0.16;
+    const BAR_WIDTH: f32 = 4.0;
+    let search = scope.observer::<Searches>()?.oldest(fan_out.root.id, scope.now())?;
+    let median = fan_out.workers[0].node.machine.service.median();
+    let end = search.finished_at.unwrap_or(scope.now());
+    let took = end.since(search.started_at);
+    let y = |at: Time| 1.0 - ratio(at.since(search.started_at).0, took.0.max(SCALE_FACTOR * median.0));
+    let mut shapes = vec![Shape::dashed((LEFT / 2.0, y(end)), (1.0, y(end)), Hue::Plain)];
+    let mut markers = vec![Marker::new((LEFT / 3.0, y(end)), Chip::solid(format_tenths(took), Hue::Plain))];
+    for (index, call) in search.calls.iter().enumerate() {
+        let x = LEFT + (1.0 - LEFT) * (index as f32 + 0.5) / search.calls.len() as f32;
+        let until = call.reply_due.unwrap_or(end).min(end);
+        let is_slow = until.since(search.started_at).0 > progress::SLOW_FACTOR * median.0;
+        let is_left_out = search.finished_at.is_some() && !call.is_answered(end);
+        let hue = Hue::Series(0).bad_if(is_slow || is_left_out || call.hedge.is_some());
+        shapes.push(Shape::line((x, 1.0), (x, y(until)), hue, BAR_WIDTH));
+        if let Some(hedge) = call.hedge {
+            shapes.push(Shape::line((x, y(hedge.sent_at)), (x, y(until)), Hue::Good, 2.0 * BAR_WIDTH));
+        }
+        if is_left_out {
+            markers.push(Marker::new((x, y(until)), Chip::solid("", Hue::Bad)));
+        }
+    }
+    let config = fan_out.root.config;
+    let mut legend = vec![Chip::solid(tr!("on time"), Hue::Series(0))];
+    legend.push(Chip::solid(if config.quorum == 0 { tr!("late") } else { tr!("late or left out") }, Hue::Bad));
+    if config.calling.hedge > Micros::ZERO {
+        legend.push(Chip::solid(tr!("second call"), Hue::Good));
+    }
+    let title = tr_count!(
+        search.calls.len(),
+        "One search: the wait for its {} call",
+        "One search: the wait for each of its {} calls"
+    );
+    let diagram = Widget::Diagram(Diagram { aspect: (1.5, 4.0), shapes, markers });
+    Some(Panel::new("search-calls", PanelPriority::Detail, title, "", diagram).with_legend(legend))
 }
