@@ -52,6 +52,22 @@ fn a_link_label_includes_the_latency_between_regions() {
 }
 
 #[test]
+fn hosts_exceed_their_capacity_only_after_the_zone_outage() {
+    let highest_load = |mut player: Player| {
+        let percent = |text: &String| text.strip_prefix("load ")?.strip_suffix('%')?.parse::<u32>().ok();
+        texts(&canvas(&mut player)).iter().filter_map(percent).max().expect("a card shows its load")
+    };
+    assert!(highest_load(open_step("cloud", 3)) < 100);
+    assert!(highest_load(finish_step("cloud", 3)) > 100);
+}
+
+#[test]
+fn the_telephone_lesson_follows_both_legs_of_a_detour() {
+    let texts = texts(&canvas(&mut finish_step("telephone", 4)));
+    assert_shows(&texts, &["A call finds its trunk full", "It reaches exchange-"], &[]);
+}
+
+#[test]
 fn only_a_higher_delay_is_slow_and_few_links_say_so() {
     for (micros, labels) in [(400, 0..=0), (500, 0..=0), (70_000, 1..=2)] {
         let mut player = open("cloud");

@@ -87,6 +87,16 @@ fn the_tail_panel_shows_that_fan_out_makes_rare_slow_calls_common() {
 }
 
 #[test]
+fn the_calls_panel_has_a_bar_for_each_call_of_a_search() {
+    for fan_out in [1, 40] {
+        let panel = panel(&open(&format!("latency.with~fanout~{fan_out}.at~6s")), "search-calls");
+        let Widget::Diagram(diagram) = &panel.widget else { panic!("no diagram") };
+        let bars = diagram.shapes.iter().filter(|shape| matches!(shape, Shape::Line { dashed: false, .. }));
+        assert_eq!(bars.count(), fan_out);
+    }
+}
+
+#[test]
 fn a_partition_shows_which_counters_stay_available() {
     let replicas = panel(&open("shared-state.with~free-asks~sticky.isolate~south~4s.at~12s"), "replicas");
     let clients = |scheme: &str| {
