@@ -14,9 +14,9 @@ use std::fmt::Write as _;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use faultline::player::{Action, Player};
+use faultline::player::{Action, Player, part_offers};
 use faultline::scenario::{Document, FaultPlan, Region, SimAction, Tree, builtin, schema};
-use faultline::scene::DisplayList;
+use faultline::scene::{DisplayList, Target};
 use faultline::sim::{Digest, Dist, Micros, RngPurpose, RngStream, SortedMap, Time, Value};
 use faultline::timeline::{Cursor, Moment, TimedAction, Timeline};
 
@@ -235,6 +235,9 @@ fn digest_table() -> String {
         writeln!(table, "{:016x}  chat in two regions, seed {seed}, 20s: a fault a second", timeline.run().digest())
             .unwrap();
     }
+    for seed in 1..=4 {
+        writeln!(table, "{:016x}  grow, seed {seed}: random parts, faults and undos", grown_at_random(seed)).unwrap();
+    }
     for (in_flight, seed, events) in [(64, 1, 50_000), (1_024, 2, 100_000), (16_384, 3, 100_000)] {
         let mut world = phold::world(in_flight, seed);
         phold::run(&mut world, events, &mut ());
@@ -247,6 +250,24 @@ fn digest_table() -> String {
         writeln!(table, "{digest:016x}  {name}").unwrap();
     }
     table
+}
+
+fn grown_at_random(seed: u64) -> u64 {
+    let mut player = Player::new(Rc::new(Document { seed, ..builtin("grow").unwrap() })).unwrap();
+    let mut rng = RngStream::new(seed, RngPurpose::Faults);
+    for _ in 0..40 {
+        let world = &player.timeline().run().world;
+        let (id, _) = world.nodes().nth(1 + rng.below(world.nodes().count() as u64 - 1) as usize).unwrap();
+        let mut actions = Vec::from_iter(part_offers(&player, Target::Node(id)).into_iter().map(|offer| offer.action));
+        actions.extend([Action::Undo, Action::Act(SimAction::Kill { node: world.name(id).to_owned(), disk: false })]);
+        let later = world.now() + Micros::ms(150);
+        for action in [actions.swap_remove(rng.below(actions.len() as u64) as usize), Action::Seek(later)] {
+            player.dispatch(action);
+            while player.advance_seek() {}
+        }
+    }
+    assert!(player.timeline().run().world.placed() > 5);
+    player.timeline().run().digest()
 }
 
 /// Returns a moment after a crash, as an SVG image and as a packed link.

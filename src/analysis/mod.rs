@@ -13,6 +13,7 @@
 //! | `aftermath` | What was still wrong after its cause had ended? |
 //! | `candidates`, `remedies` | Which change would have helped? |
 //! | `losses` | Which requests fail when each component is lost? |
+//! | `goal` | Does a design meet a playground's goal? |
 //! | `live` | How healthy is the run at the cursor, and what did the latest action do? |
 //! | `trial`, `profile` | They run the simulation and record it for the questions above |
 //!
@@ -24,6 +25,7 @@ mod aftermath;
 mod candidates;
 mod episodes;
 mod extent;
+mod goal;
 mod harm;
 mod inquiry;
 pub(crate) mod live;
@@ -47,6 +49,7 @@ pub(crate) use account::{first_reported, latency_metric};
 pub(crate) use aftermath::{Ending, Sustainer};
 pub(crate) use candidates::Candidate;
 pub(crate) use extent::{Harm, Outcomes};
+pub(crate) use goal::{GoalTest, GoalVerdict, Shortfall};
 pub(crate) use harm::Symptom;
 pub(crate) use inquiry::{Cause, Explanation, Incident};
 pub(crate) use losses::{Loss, LossStudy};

@@ -149,7 +149,7 @@ fn add_action(triggers: &mut Vec<Trigger>, mut new: Trigger, run: &Run) {
 /// Returns the owner and the name of the setting that an action changes.
 fn setting_of(action: &SimAction) -> Option<(&str, &str)> {
     match action {
-        SimAction::Set { node, field, .. } => Some((node, field)),
+        SimAction::Set { node, field, .. } if action.redesign().is_none() => Some((node, field)),
         SimAction::Dial { dial, .. } => Some(("", dial)),
         _ => None,
     }

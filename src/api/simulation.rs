@@ -66,7 +66,7 @@ impl Simulation {
 impl Simulation {
     /// Performs any action now.
     pub fn inject(&mut self, action: SimAction) -> Result<(), Error> {
-        action.commands(self.0.document(), &self.0.run().world)?;
+        self.0.run().validate(&action)?;
         self.0.act(action).map_err(Error::Refused)
     }
 

@@ -55,7 +55,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         read => read.map_err(|error| io_error(&gallery, &error))?,
     };
     let side_trips: Vec<&str> = gallery::side_trips().into_iter().map(|(_, name)| name).collect();
-    for names in [course::lessons().collect(), side_trips] {
+    for names in [course::lessons().collect(), side_trips, vec![crate::scenario::GROW_SCENARIO]] {
         for (index, name) in names.iter().enumerate() {
             let neighbors = [index.checked_sub(1), Some(index + 1)].map(|index| names.get(index?).copied());
             write_scenario(folder, name, neighbors)?;

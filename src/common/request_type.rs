@@ -122,6 +122,18 @@ impl Mix {
         self.entries.iter().map(|entry| &entry.name)
     }
 
+    /// Returns the share of the requests that are writes.
+    pub fn write_share(&self, write_fraction: f64) -> f64 {
+        let mut total = 0.0;
+        let mut writes = 0.0;
+        for entry in self.entries.iter() {
+            let percent = entry.percent.unwrap_or(self.default_percent);
+            total += percent;
+            writes += percent * entry.is_write.map_or(write_fraction, f64::from);
+        }
+        if total > 0.0 { writes / total } else { write_fraction }
+    }
+
     /// Chooses a request's type number or 0, and whether it is a write. It takes a random number only for a real choice.
     pub fn sample(&self, names: &TypeNames, write_fraction: f64, rng: &mut RngStream) -> (u32, bool) {
         let percents = self.entries.iter().map(|entry| entry.percent.unwrap_or(self.default_percent));

@@ -86,6 +86,10 @@ impl Editor {
                 Start::Copy(document) => all_builtins().any(|name| name == document.name),
                 other => matches!(other, Start::Template(_)),
             };
+            // A design that was grown, imported or resumed is the user's work even without a further edit.
+            if !is_builtin && matches!(start, Start::Copy(_)) {
+                self.initial_tree = Rc::new(Tree::Nothing);
+            }
             self.template_tree = is_builtin.then(|| self.initial_tree.clone());
             if is_first {
                 self.undo_stack.clear();

@@ -195,6 +195,8 @@ impl Badge {
 pub(crate) struct Probe {
     /// The stored jobs that no worker has taken yet.
     pub backlog: usize,
+    /// The stored jobs that a worker has taken, but not finished.
+    pub leased: usize,
     pub waits: Vec<Wait>,
 }
 

@@ -91,10 +91,14 @@ pub use play::answer::{AnswerModel, answer};
 pub use play::direct_actions::{AddButton, add_buttons, direct_actions};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use play::direct_actions::{follow_at, restart_buttons};
+pub use play::goals::{GoalModel, current_goal};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use play::health::alarm;
 pub use play::health::{FigureModel, HealthModel, health};
 pub use play::own_actions::playground_actions;
+#[cfg(target_arch = "wasm32")]
+pub(crate) use play::parts::has_parts;
+pub use play::parts::{PartOffer, part_buttons, part_offers};
 pub use play::slider::{SliderModel, main_slider};
 pub use queries::breakpoints::BreakpointChoices;
 pub use queries::comparison::{MetricComparison, compare_metrics};

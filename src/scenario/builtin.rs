@@ -29,6 +29,9 @@ fn catalog() -> &'static Catalog {
     &COMPILED
 }
 
+/// The scenario that **Build your own** opens. It has goals in place of a lesson, so it is in no category or public list.
+pub(crate) const GROW_SCENARIO: &str = "grow";
+
 struct Catalog {
     /// The scenarios, sorted by name, and then the exercises.
     entries: &'static [Entry],
@@ -87,7 +90,7 @@ pub fn titles() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
 }
 
 fn scenario_entries() -> impl Iterator<Item = &'static Entry> + Clone {
-    catalog().entries.iter().filter(|entry| !catalog().exercises.contains(&entry.name))
+    catalog().entries.iter().filter(|entry| entry.name != GROW_SCENARIO && !catalog().exercises.contains(&entry.name))
 }
 
 /// Returns the names of the exercises, in the order of the course.

@@ -43,6 +43,7 @@ mod problem;
 mod problem_kind;
 mod property;
 mod recording;
+pub(crate) mod redesign;
 mod reporters;
 mod run;
 pub mod schema;
@@ -63,7 +64,7 @@ pub use builtin::{
     DEFAULT_SCENARIO, Difficulty, Paper, SHELVES, builtin, builtins, builtins_by_category, difficulty, keywords, paper,
     search_builtins, title, titles,
 };
-pub(crate) use builtin::{all_builtins, builtin_revision, exercises, gallery_order};
+pub(crate) use builtin::{GROW_SCENARIO, all_builtins, builtin_revision, exercises, gallery_order};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use builtin::{gallery_categories, is_download, set_downloads};
 pub(crate) use charts::DEFAULT_CHARTS;
@@ -89,7 +90,7 @@ pub(crate) use limits::MAX_CODE_NODES;
 pub use limits::MAX_DOCUMENT_BYTES;
 pub(crate) use limits::{MAX_LIST_LEN, name_error};
 pub use parameters::parameter_range;
-pub use playground::{Playground, PlaygroundAction, PlaygroundSlider, Remedy};
+pub use playground::{Goal, Outage, Playground, PlaygroundAction, PlaygroundSlider, Remedy};
 pub use problem::{Problem, is_invisible};
 pub use problem_kind::ProblemKind;
 pub use property::{CheckRule, MIN_CHECK_INTERVAL, Property, StoredVerdict};

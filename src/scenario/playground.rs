@@ -1,10 +1,10 @@
 //! A playground: the small system that Play opens, with timings that can be watched at one speed.
 
 use crate::model::Settings;
-use crate::sim::{SortedMap, Time, Value};
+use crate::sim::{Micros, SortedMap, Time, Value};
 
-use super::schema::schema;
-use super::{Layout, SimAction, StoryFrame};
+use super::schema::{keyword_schema, schema};
+use super::{Document, Layout, SimAction, StoryFrame};
 
 schema! {
     /// The system that Play opens in place of the whole scenario. Its keys mean what they do in a lesson step.
@@ -45,6 +45,49 @@ schema! {
         pub remedies: Vec<Remedy> [silent],
         /// Why the system can stay unhealthy after a repair, and the way out. It is shown only if that happens.
         pub lasting: String [silent],
+        /// The tasks that visitors solve, in this order, by adding parts to an architecture.
+        pub goals: Vec<Goal> [silent],
+    }
+}
+
+schema! {
+    /// A load or a fault under which 99% of the requests must be answered in time, with no backlog left.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct Goal {
+        /// The task, as a command.
+        pub text: String,
+        /// The sentence that is shown when its conditions begin.
+        pub why: String [silent],
+        /// The name of the built-in lesson that explains the problem.
+        pub lesson: Option<String> [silent],
+        /// The values that hold from then on, as `GROUP.SETTING`.
+        pub settings: Settings,
+        /// The values that hold only at first, for the time `within`.
+        pub burst: Settings [silent],
+        /// What fails. The system has the time `within` to recover.
+        pub outage: Option<Outage> [silent],
+        /// The time that a request may take.
+        pub within: Micros = Micros::secs(1),
+    }
+}
+
+crate::choice! {
+    /// What a goal's test runs lose, one at a time.
+    #[non_exhaustive]
+    pub enum Outage {
+        /// Any one machine.
+        Machine = "machine",
+        /// All machines of any one zone.
+        Zone = "zone",
+    }
+}
+
+keyword_schema!(Outage);
+
+impl Document {
+    pub(crate) fn goals(&self) -> &[Goal] {
+        self.playground.as_ref().map_or(&[], |playground| &playground.goals)
     }
 }
 
@@ -114,6 +157,7 @@ impl Playground {
         for action in &self.actions {
             texts.extend([&*action.label, &action.text, &action.why]);
         }
+        texts.extend(self.goals.iter().flat_map(|goal| [&*goal.text, &goal.why]));
         texts.retain(|text| !text.is_empty());
         texts
     }

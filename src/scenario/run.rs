@@ -1,5 +1,6 @@
 //! A run: the world built from a document, with its triggers, checks and metrics.
 
+mod drain;
 mod experiment;
 #[cfg(not(target_arch = "wasm32"))]
 mod external;
@@ -7,6 +8,7 @@ mod faults;
 mod group_faults;
 mod measurements;
 mod overrides;
+mod rollout;
 mod snapshot;
 mod verdicts;
 
@@ -65,6 +67,7 @@ pub struct Run {
     /// The user's overrides, which scheduled actions must not change.
     overrides: Overrides,
     group_faults: GroupFaults,
+    rollout: rollout::Rollout,
     tasks: Vec<TaskProgress>,
     open_step: Option<OpenStep>,
     experiment: Option<Box<Experiment>>,
@@ -240,6 +243,7 @@ impl Run {
             fired_triggers: Rc::default(),
             overrides: Overrides::default(),
             group_faults: GroupFaults::default(),
+            rollout: Default::default(),
             tasks,
             open_step: None,
             experiment: None,
@@ -416,7 +420,8 @@ impl Run {
             .filter(|(due, _)| *due == at)
             .map(|(_, scheduled)| scheduled.clone());
         let plan = self.next_plan().filter(|(due, _)| *due == at);
-        if scheduled.is_none() && plan.is_none() && self.next_check_at != Some(at) {
+        let is_rollout = self.rollout.next_at() == Some(at);
+        if scheduled.is_none() && plan.is_none() && !is_rollout && self.next_check_at != Some(at) {
             return false;
         }
         self.world.advance_clock(at);
@@ -432,6 +437,7 @@ impl Run {
             (None, Some((_, index))) => {
                 faults::step_plan(&mut self.plans, index, &self.document, &mut self.world, &mut self.new_records);
             }
+            (None, None) if is_rollout => self.step_rollout(),
             (None, None) => self.run_due_checks(at),
         }
         self.update_next_scheduled();
@@ -442,7 +448,10 @@ impl Run {
     #[cold]
     fn update_next_scheduled(&mut self) {
         let scheduled = self.schedule.get(self.next_schedule_index).map(|(at, _)| *at);
-        let next = [scheduled, self.next_plan().map(|(at, _)| at), self.next_check_at].into_iter().flatten().min();
+        let next = [scheduled, self.next_plan().map(|(at, _)| at), self.next_check_at, self.rollout.next_at()]
+            .into_iter()
+            .flatten()
+            .min();
         self.next_scheduled_at = next.unwrap_or(Time(u64::MAX));
     }
 
@@ -482,7 +491,12 @@ impl Run {
         let role = self.experiment.as_ref().and_then(|experiment| {
             Some((experiment.role_of(action, &self.world)?, experiment.prepare(&self.eval_context())))
         });
-        let result = action.apply(&self.document, &mut self.world, &mut self.new_records);
+        let result = match action.redesign() {
+            Some((group, change)) => {
+                change.and_then(|change| self.redesign(group, &change)).map_err(|problem| problem.to_string())
+            }
+            None => action.apply(&self.document, &mut self.world, &mut self.new_records),
+        };
         result.inspect_err(|reason| self.record_skipped(action, reason.clone()))?;
         self.overrides.record(action, &self.document, &self.world);
         self.group_faults.record(action, &self.world);

@@ -5,6 +5,7 @@
 //! positions persist across calls of [`Layout::update`], even for removed nodes, so rewinding shows nodes where they
 //! were. Everything else is derived from the plan and the world.
 
+mod arrows;
 mod board;
 mod cards;
 mod columns;

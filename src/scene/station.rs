@@ -21,6 +21,8 @@ const PADDING: f32 = 7.0;
 pub(super) const TWO_LINES: f32 = 38.0;
 const THREE_LINES: f32 = 62.0;
 const MAX_SLOTS: usize = 8;
+/// The series colors that no request has.
+const ZONE_COLORS: [u8; 3] = [4, 5, 3];
 /// More workers are drawn as one dial.
 const MAX_WORKERS: u32 = 3;
 
@@ -96,6 +98,7 @@ impl<'a> Station<'a> {
     /// Draws what does not change from frame to frame: the name, and the empty places.
     pub fn draw_ground(&self, scene: &Scene, layer: &mut Layer) {
         self.draw_name(scene, layer);
+        self.draw_tags(scene, layer);
         if self.node.status == Status::Crashed {
             return;
         }
@@ -107,6 +110,32 @@ impl<'a> Station<'a> {
         }
         if self.is_plain() && self.height() >= TWO_LINES {
             self.draw_icon(layer, Point::new(self.sprite.at.x, self.worker.y + 1.0), (self.height() - 22.0).min(22.0));
+        }
+    }
+
+    /// Marks the left edge with the letter of the node's zone, and with the size of a bigger machine.
+    fn draw_tags(&self, scene: &Scene, layer: &mut Layer) {
+        const RADIUS: f32 = 9.0;
+        let mut tags = Vec::new();
+        if let Some(index) = self.node.zone
+            && let Some(zone) = scene.world.zones().get(index)
+            && let Some((_, letter)) = zone.name.rsplit_once('-')
+            && letter.len() == 1
+        {
+            tags.push((letter.to_owned(), ColorRole::Series(ZONE_COLORS[usize::from(index) % ZONE_COLORS.len()])));
+        }
+        if let size @ 2..10 = scene.world.machine_size(self.node) {
+            tags.push((format!("×{size}"), ColorRole::Muted));
+        }
+        let mut at = self.body.min.offset(0.0, 1.0, RADIUS.min(0.25 * self.height()));
+        for (text, color) in tags {
+            layer.circle(at, RADIUS, Some(color), None);
+            layer.texts.push(Text {
+                weight: 600,
+                halo: false,
+                ..Text::label(at.offset(0.0, 1.0, 4.0), text, ColorRole::Paper)
+            });
+            if self.height() < TWO_LINES { at.x -= 2.0 * RADIUS } else { at.y += 2.0 * RADIUS + 1.0 }
         }
     }
 

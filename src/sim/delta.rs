@@ -105,18 +105,18 @@ impl<P: Payload> Node<P> {
     fn same_static_state(&self, base: &Node<P>) -> bool {
         let Node {
             status, disk, peers, links, clock, machine, slow, since, since_record, shares_updated_at, service_times, overdue,
-            rotation,
+            rotation, zone,
             // In `NodeDelta`.
             actor: _, rng: _, load_rng: _, service_rng: _, generation: _, busy: _, disk_free_at: _, inbox: _, cores: _, writes: _,
             blocked: _,
             // They never change.
-            id: _, template: _, seat: _, name: _, kind: _, zone: _,
+            id: _, template: _, seat: _, name: _, kind: _,
             // Empty in every delta-encoded node.
             lies: _, shared: _, base: _, handler_calls: _,
         } = self;
         (*status, *disk, *clock, *slow) == (base.status, base.disk, base.clock, base.slow)
             && (*since, *since_record, *shares_updated_at) == (base.since, base.since_record, base.shares_updated_at)
-            && *rotation == base.rotation
+            && *rotation == base.rotation && *zone == base.zone
             && Rc::ptr_eq(machine, &base.machine)
             && (service_times, overdue) == (&base.service_times, &base.overdue)
             && peers.as_slice() == base.peers.as_slice()

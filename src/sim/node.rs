@@ -116,6 +116,7 @@ impl Hash for Machine {
 }
 
 /// The blueprint of a group of nodes: component, configuration, machine and links.
+#[derive(Clone)]
 pub struct Template<P: Payload> {
     /// The group's name.
     pub name: Rc<str>,
@@ -137,7 +138,11 @@ pub struct Template<P: Payload> {
     pub(crate) program: Option<Rc<dyn std::any::Any>>,
     /// The names of the scenario's request types. Only components and their views read it.
     pub(crate) request_types: Rc<[Rc<str>]>,
-    factory: Box<dyn Fn() -> Box<dyn Actor<P>>>,
+    /// The callees among `calls` that get no new requests, because their arrows are being removed.
+    pub(crate) retired: Vec<u32>,
+    /// The cores that its machine had at first.
+    pub(crate) base_cores: u32,
+    factory: Rc<dyn Fn() -> Box<dyn Actor<P>>>,
 }
 
 /// A constructor for a component with its default configuration. It is a value so that the page does not need a
@@ -186,6 +191,8 @@ impl<P: Payload> Template<P> {
             name: Rc::from(name),
             prefix: Rc::from(prefix),
             kind,
+            retired: Vec::new(),
+            base_cores: machine.cores,
             machine: Rc::new(machine),
             name_hash: Digest::of(name),
             zones: Vec::new(),
@@ -194,14 +201,14 @@ impl<P: Payload> Template<P> {
             naming: super::Naming::Numbered,
             program: None,
             request_types: Rc::default(),
-            factory,
+            factory: factory.into(),
         }
     }
 
     /// Makes its nodes run a `C` with the default configuration, under the same kind.
     #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn replace_component<C: Component<Message = P>>(&mut self) {
-        self.factory = Box::new(ComponentFactory::of::<C>().0);
+        self.factory = Rc::new(ComponentFactory::of::<C>().0);
     }
 
     /// Returns the profile of links to the nodes of `template`, if there is a rule for them.

@@ -117,6 +117,8 @@ pub struct World<P: Payload> {
     halted: Option<HaltReason>,
     /// Whether any link was ever cut, held or removed. Until then, arrivals skip the link lookup.
     links_changed: bool,
+    /// Whether an arrow has been added or removed.
+    is_rewired: bool,
     /// The last handler's unapplied effects. Always empty between events.
     effects: VecDeque<Effect<P>>,
     /// The occupancy to attach to the next record. Always `None` between events.
@@ -305,6 +307,7 @@ impl<P: Payload> World<P> {
             history: Digest::default(),
             halted: None,
             links_changed: false,
+            is_rewired: false,
             effects: VecDeque::new(),
             saved_occupancy: None,
             tallies: SortedMap::new(),
@@ -649,5 +652,6 @@ mod partition;
 mod preemption;
 mod prefetch;
 mod processor_sharing;
+mod rewiring;
 mod snapshot;
 mod topology;

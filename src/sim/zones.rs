@@ -45,6 +45,19 @@ impl Zones {
         Zones { zones, delays }
     }
 
+    /// Returns the index here of a zone of another table. A zone that is new is added, with no delay to any other.
+    pub(super) fn adopt(&mut self, other: &Zones, zone: u16) -> u16 {
+        let zone = &other.zones[usize::from(zone)];
+        if let Some(index) = self.zones.iter().position(|own| own.name == zone.name) {
+            return index as u16;
+        }
+        let count = self.zones.len();
+        let delay =
+            |from: usize, to: usize| if from.max(to) < count { self.delays[from * count + to] } else { Micros::ZERO };
+        *self = Zones::new([&self.zones[..], std::slice::from_ref(zone)].concat(), delay);
+        count as u16
+    }
+
     pub fn get(&self, zone: u16) -> Option<&Zone> {
         self.zones.get(usize::from(zone))
     }

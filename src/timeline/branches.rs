@@ -136,7 +136,7 @@ fn sets_same_parameter(first: &SimAction, second: &SimAction) -> bool {
     match (first, second) {
         (SimAction::Dial { dial: parameter, .. }, SimAction::Dial { dial: other, .. }) => parameter == other,
         (SimAction::Set { node, field, .. }, SimAction::Set { node: other, field: other_field, .. }) => {
-            node == other && field == other_field
+            node == other && field == other_field && first.redesign().is_none()
         }
         _ => false,
     }

@@ -180,6 +180,10 @@ impl Timeline {
     pub fn document(&self) -> &Rc<Document> {
         &self.document
     }
+    /// Returns the document with the parts that have been added or removed up to the cursor.
+    pub(crate) fn grown_document(&self) -> Rc<Document> {
+        self.run.grown_document().map_or_else(|| self.document.clone(), Rc::new)
+    }
     pub fn seed(&self) -> u64 {
         self.seed
     }
@@ -369,15 +373,22 @@ impl Timeline {
         Ok(())
     }
 
+    fn check(&self, action: &SimAction) -> Result<(), String> {
+        if action.redesign().is_some() {
+            return self.run.validate(action).map_err(|problem| problem.to_string());
+        }
+        action.check(&self.document, &self.run.world)
+    }
+
     fn apply_action(&mut self, action: SimAction) -> Result<(), String> {
         // Links carry released names.
         let action = action.map_targets(|name| self.run.world.to_released(name).to_owned());
-        action.check(&self.document, &self.run.world)?;
+        self.check(&action)?;
         let now = self.now();
         if self.run.next_at().is_some_and(|at| at <= now) {
             while self.run.next_at().is_some_and(|at| at <= now) && self.step() {}
             // The rest of this microsecond may have made the action redundant.
-            action.check(&self.document, &self.run.world)?;
+            self.check(&action)?;
         }
         if self.next_action >= MAX_ACTIONS {
             return Err(revisions::TooManyActions.to_string());

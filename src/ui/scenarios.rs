@@ -71,7 +71,7 @@ pub async fn download(names: impl IntoIterator<Item = &str>, on_failure: OnFailu
 /// Downloads all scenarios once the page has settled, so that the next one opens at once.
 pub async fn prefetch() {
     TimeoutFuture::new(PREFETCH_DELAY_MS).await;
-    download(builtins(), OnFailure::Continue).await;
+    download(builtins().chain([scenario::GROW_SCENARIO]), OnFailure::Continue).await;
 }
 
 /// Runs `open`, which must have no side effects. If it lacked scenarios or the JavaScript engine, downloads them and

@@ -35,7 +35,7 @@ fn continues(before: &SimAction, next: &SimAction) -> bool {
         (
             SimAction::Set { node, field, .. },
             SimAction::Set { node: next_node, field: next_field, value: Value::Number(_) },
-        ) => node == next_node && field == next_field,
+        ) => node == next_node && field == next_field && next.redesign().is_none(),
         (
             SimAction::Kill { .. } | SimAction::Restart { .. } | SimAction::Isolate { .. } | SimAction::Rejoin { .. },
             _,
@@ -54,6 +54,7 @@ pub(super) fn subject(actions: &[TimedAction], gesture: &Range<usize>, world: &W
             Some(NodeId((world.placed() + actions[..gesture.start].iter().filter(is_earlier_add).count()) as u32))
         }
         SimAction::Dial { .. } | SimAction::Partition { .. } => None,
+        action if action.redesign().is_some() => None,
         action => {
             let [name] = action.user_strings()[..] else { return None };
             world.find(name).or_else(|| world.nodes().map(|(id, _)| id).find(|id| world.belongs(*id, name)))

@@ -14,9 +14,9 @@ pub fn side_trips() -> Vec<(&'static str, &'static str)> {
 
 /// Returns the fragment that opens a lesson at its first step, whichever screen the reader last chose, or an exercise.
 pub fn start_link(document: &Document) -> String {
-    match document.exercise {
-        Some(_) => format!("1.{}", document.name),
-        None => format!("1~{}.step~1.end", document.name),
+    match document.lesson {
+        None => format!("1.{}", document.name),
+        Some(_) => format!("1~{}.step~1.end", document.name),
     }
 }
 

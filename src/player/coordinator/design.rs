@@ -76,8 +76,8 @@ impl Player {
     #[cfg(target_arch = "wasm32")]
     pub(crate) fn open_edit(&self) -> EditCommand {
         let document = self.timeline.document();
-        match document.is_design() && self.editor().is_none() {
-            true => EditCommand::Start(crate::editor::Start::Copy(document.clone())),
+        match document.is_design() && document.goals().is_empty() && self.editor().is_none() {
+            true => EditCommand::Start(crate::editor::Start::Copy(self.timeline.grown_document())),
             false => EditCommand::Begin,
         }
     }

@@ -81,7 +81,7 @@ pub fn create(
 ) -> ExportedFile {
     let (media, suffix, text) = match format {
         ExportFormat::Picture(kind) => ("image/svg+xml", ".svg", render_svg(timeline, kind, list, view)),
-        ExportFormat::Scenario => ("application/json", ".json", schema::json(&**timeline.document())),
+        ExportFormat::Scenario => ("application/json", ".json", schema::json(&*timeline.grown_document())),
         ExportFormat::Report => ("text/markdown", "-report.md", report()),
         ExportFormat::Mermaid => ("text/plain", ".mmd", export_log(timeline, mermaid)),
         ExportFormat::Measures => ("text/csv", ".csv", export_log(timeline, csv)),

@@ -35,6 +35,8 @@ pub struct Viewport {
     view: View,
     /// The input of the layout, including the positions of nodes that were moved by hand.
     plan: Plan,
+    /// The document's own plan, while the world has other arrows than the document.
+    plan_before_rewiring: Option<Plan>,
     layout: Layout,
     /// The argument of [`Viewport::show_only`]. The view's list also leaves out the hidden groups.
     only: Vec<u32>,
@@ -70,6 +72,7 @@ impl Viewport {
             view: View::default(),
             plan,
             layout: Layout::default(),
+            plan_before_rewiring: None,
             only: Vec::new(),
             template_count: document.groups.len() as u32,
             auto_fit: true,
@@ -185,6 +188,7 @@ impl Viewport {
     pub fn reset_layout(&mut self, document: &Document) {
         self.plan = Plan { at: std::mem::take(&mut self.plan.at), ..Plan::from_document(document) };
         self.layout = Layout::default();
+        self.plan_before_rewiring = None;
         self.stacking = Stacking::of(document);
     }
 
@@ -201,6 +205,7 @@ impl Viewport {
     /// Updates the node positions, and the camera unless the user has moved it.
     pub fn relayout(&mut self, world: &World) {
         self.template_count = world.templates().len() as u32;
+        self.follow_rewiring(world);
         self.layout.set_focus(if self.focus == Focus::default() {
             self.stacking.focus(world)
         } else {
@@ -220,6 +225,16 @@ impl Viewport {
                 }
                 None => self.view.fit(&self.layout),
             }
+        }
+    }
+
+    fn follow_rewiring(&mut self, world: &World) {
+        if world.is_rewired() {
+            self.plan_before_rewiring.get_or_insert_with(|| self.plan.clone());
+            self.plan.follow_arrows(world);
+        } else if let Some(plan) = self.plan_before_rewiring.take() {
+            self.plan.groups = plan.groups;
+            self.plan.positions = plan.positions;
         }
     }
 

@@ -51,6 +51,12 @@ fn describe_effect(player: &Player) -> Option<AnswerModel> {
     let effect = &answer.effect;
     let actions = timeline.actions().get(answer.gesture.clone())?;
     let last = &actions.last()?.act;
+    // A notice says why a link's action was refused.
+    if timeline.run().skipped().iter().any(|skipped| {
+        Some(skipped.at) == actions.last().map(|timed| timed.at) && skipped.action == *last && skipped.invalid
+    }) {
+        return None;
+    }
     let own = own_actions::describe(timeline, last);
     let drag = describe_drag(player, last);
     let slider = timeline.playground().and_then(|playground| playground.slider.as_ref());
@@ -61,6 +67,8 @@ fn describe_effect(player: &Player) -> Option<AnswerModel> {
     {
         explanations.push(translated(&slider.why));
     }
+    let account = super::parts::describe(timeline, last);
+    explanations.extend(account.as_ref().map(|account| account.why.clone()));
     if let Some(world) = answer.study.world() {
         match &own {
             Some((own, _)) if !own.why.is_empty() => explanations.push(translated(&own.why)),
@@ -81,7 +89,7 @@ fn describe_effect(player: &Player) -> Option<AnswerModel> {
     let has_failures =
         effect.consequences.iter().any(|found| matches!(found, Consequence::Failures([own, other]) if own > other));
     let label = if has_failures { "Watch one fail" } else { "Watch a slow one" };
-    let gesture = own.map(|(_, text)| text).or(drag);
+    let gesture = own.map(|(_, text)| text).or(drag).or(account.map(|account| account.gesture));
     Some(AnswerModel {
         gesture: gesture.unwrap_or_else(|| describe_gesture(actions, effect, timeline)),
         change: describe_change(effect, timeline),

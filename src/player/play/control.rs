@@ -14,6 +14,7 @@ use crate::timeline::Timeline;
 
 use super::Mode;
 use super::growth::growing_groups;
+use super::parts::has_parts;
 use super::remedies::Suggestions;
 
 /// Answers and searches run in slices of this many steps, until the frame has used its time. Without a clock, a frame has
@@ -138,7 +139,7 @@ impl Player {
     pub(in crate::player) fn focus_of_play(&self) -> Focus {
         let Some(playground) = self.timeline.playground() else {
             return Focus {
-                openings: growing_groups(&self.timeline),
+                openings: if has_parts(&self.timeline) { Vec::new() } else { growing_groups(&self.timeline) },
                 columns: stages(self.timeline.document()),
                 ..Focus::default()
             };
@@ -271,6 +272,7 @@ impl Player {
             self.play.drop_answer();
         } else if !self.is_watching() && !self.state.seeker.is_seeking() {
             self.play.update_answer(&self.timeline);
+            self.play.goal.update(&self.timeline);
             if self.play.suggestions.as_ref().is_some_and(|known| known.actions != self.faults()) {
                 self.play.suggestions = None;
             }
@@ -299,12 +301,12 @@ impl Player {
         true
     }
 
-    /// Continues the answer, and then the search for remedies.
+    /// Continues the answer, then the test of a goal, and then the search for remedies.
     fn advance_slice(&mut self) -> bool {
         if self.state.seeker.is_seeking() || self.search.is_running() || self.is_watching() || !self.has_play_frame() {
             return false;
         }
-        if self.play.advance_answer(&self.timeline, STEPS_PER_SLICE) {
+        if self.play.advance_answer(&self.timeline, STEPS_PER_SLICE) || self.play.goal.advance(STEPS_PER_SLICE) {
             return true;
         }
         if !self.is_in_play() || self.play.answer().is_none() && self.play.replay.is_none() {

@@ -100,7 +100,11 @@ pub fn direct_actions(player: &Player, target: Target) -> Vec<MenuEntry> {
             SimAction::Add { .. } => {
                 let template = node.map_or(0, |node| node.template);
                 let has_button = player.viewport().openings().iter().any(|(open, _)| *open == template);
-                if !has_button && entry.idle.is_none() && player.timeline().playground().is_none() {
+                if !has_button
+                    && entry.idle.is_none()
+                    && player.timeline().playground().is_none()
+                    && !super::parts::has_parts(player.timeline())
+                {
                     others.push(labeled(&add_label(world, template)));
                 }
             }

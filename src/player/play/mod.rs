@@ -6,14 +6,17 @@
 //! | `control` | Entering Play, its speed, and its work in each frame |
 //! | `health`, `answer`, `slider` | The panels around the canvas |
 //! | `direct_actions`, `own_actions`, `growth` | What the canvas itself offers |
+//! | `parts`, `goals` | Growing an architecture |
 //! | `remedies`, `replay`, `results` | The same faults with a fix |
 
 pub mod answer;
 mod control;
 pub mod direct_actions;
+pub mod goals;
 pub mod growth;
 pub mod health;
 pub mod own_actions;
+pub mod parts;
 #[cfg(test)]
 mod picture_tests;
 mod remedies;

@@ -28,7 +28,7 @@ pub struct Suggestions {
 impl Suggestions {
     pub fn new(timeline: &Timeline, actions: &[TimedAction], speed: f64) -> Option<Suggestions> {
         let document = timeline.run().document();
-        if timeline.playground().is_some() || !document.has_calls() {
+        if timeline.playground().is_some() || !document.has_calls() || actions.last()?.act.redesign().is_some() {
             return None;
         }
         let mut run = BaselineRun { actions: actions.to_vec(), ..BaselineRun::from_timeline(timeline) };

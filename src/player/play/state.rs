@@ -5,6 +5,7 @@ use std::cell::OnceCell;
 use crate::analysis::live::{Effect, EffectStudy, Health, latest_gesture};
 use crate::timeline::Timeline;
 
+use super::goals::GoalProgress;
 use super::remedies::Suggestions;
 use super::replay::Replay;
 
@@ -30,6 +31,7 @@ pub struct Play {
     /// It takes the place of the answer until the user acts again.
     pub replay: Option<Box<Replay>>,
     pub suggestions: Option<Box<Suggestions>>,
+    pub goal: GoalProgress,
     /// The indices of the playground's remedies that the run does not have.
     pub unused_remedies: OnceCell<Vec<usize>>,
 }

@@ -115,6 +115,7 @@ impl SimAction {
                 let title = document.find_parameter(&name).map(|parameter| parameter.title.clone());
                 SimAction::Dial { dial: title.unwrap_or(name), value: shown(&value) }
             }
+            SimAction::Set { .. } if self.redesign().is_some() => self.clone(),
             SimAction::Set { node, field, value } => {
                 let groups = document.groups_of(&node);
                 let title = groups.first().and_then(|group| document.setting_title(&group.name, &field));
@@ -206,7 +207,10 @@ impl SimAction {
             SimAction::Delay { message, by } => tr!("delay {} by {by}", message_label(message)),
             SimAction::Duplicate { message } => tr!("duplicate {}", message_label(message)),
             SimAction::Set { node, field, .. } if field == FLUSH_SETTING => tr!("flush {node}"),
-            SimAction::Set { node, field, value } => tr!("set {field} of {node} to {value}"),
+            SimAction::Set { node, field, value } => match self.redesign() {
+                Some((_, Ok(change))) => change.describe(node),
+                _ => tr!("set {field} of {node} to {value}"),
+            },
             SimAction::Dial { dial: parameter, value } => tr!("set {parameter} to {value}"),
         }
     }

@@ -55,10 +55,13 @@ pub fn read_sources(root: &Path) -> Result<Sources, SourceError> {
     let mut members = CATEGORIES.map(|_| Vec::new());
     for path in files_with_extension(&root.join(SCENARIOS), "toml")? {
         let scenario = Builtin::new(&path, read_toml(&path)?)?;
+        entries.push(scenario.source(root)?);
+        if scenario.gallery["listed"] == false {
+            continue;
+        }
         let Some(category) = CATEGORIES.iter().position(|category| scenario.gallery["category"] == *category) else {
             return Err(SourceError::new(&path, format!("gallery.category must be one of {CATEGORIES:?}")));
         };
-        entries.push(scenario.source(root)?);
         members[category].push((scenario.order, scenario.name));
     }
     let mut exercises = Vec::new();

@@ -37,6 +37,7 @@ impl Run {
             fired_triggers: self.fired_triggers.clone(),
             overrides: self.overrides.clone(),
             group_faults: self.group_faults.clone(),
+            rollout: self.rollout.clone(),
             tasks: self.tasks.clone(),
             open_step: self.open_step.clone(),
             experiment: self.experiment.clone(),

@@ -1,8 +1,8 @@
 //! Validates a playground.
 
 use crate::scenario::schema::Reader;
-use crate::scenario::{Document, Playground, PlaygroundSlider, ProblemKind, SimAction};
-use crate::sim::Value;
+use crate::scenario::{Document, Playground, PlaygroundSlider, ProblemKind, SimAction, builtins};
+use crate::sim::{Time, Value};
 
 use super::lesson::IsKnownName;
 use super::{check_number, check_text};
@@ -10,6 +10,7 @@ use super::{check_number, check_text};
 /// Three faults with their repairs, and the remedies that fit beside an answer.
 const MAX_ACTIONS: usize = 6;
 const MAX_REMEDIES: usize = 3;
+const MAX_GOALS: usize = 20;
 
 impl Document {
     pub(super) fn check_playground(&self, is_known_name: IsKnownName, reader: &mut Reader) {
@@ -46,6 +47,38 @@ impl Document {
         }
         self.check_own_actions(playground, is_known_name, reader);
         self.check_remedies(playground, reader);
+        self.check_goals(reader);
+    }
+
+    fn check_goals(&self, reader: &mut Reader) {
+        if !has_room("playground.goals", self.goals().len(), MAX_GOALS, reader) {
+            return;
+        }
+        reader.for_each_item("playground.goals", self.goals().len(), &mut |reader, index| {
+            let goal = &self.goals()[index];
+            if !self.has_calls() {
+                reader
+                    .report_as(ProblemKind::Conflict, &tr!("only an architecture, whose links are arrows, has parts"));
+            }
+            check_text("text", &goal.text, reader);
+            check_text("why", &goal.why, reader);
+            check_number("within", Some(Time(goal.within.0).seconds()), 0.001, 60.0, reader);
+            if let Some(lesson) = goal.lesson.as_deref().filter(|lesson| builtins().all(|name| name != *lesson)) {
+                reader.report_unknown_in("lesson", "built-in scenario", lesson, &mut builtins());
+            }
+            for (key, settings) in [("settings", &goal.settings), ("burst", &goal.burst)] {
+                if let Err(problem) = self.check_settings(&Vec::from_iter(settings.clone())) {
+                    reader.report_in(problem.kind, key, &problem.to_string());
+                }
+            }
+            for name in goal.burst.keys().filter(|name| !goal.settings.contains_key(*name)) {
+                reader.report_in(
+                    ProblemKind::MissingField,
+                    "settings",
+                    &tr!("expected a value of {name} for after the burst"),
+                );
+            }
+        });
     }
 
     fn check_slider(&self, slider: &PlaygroundSlider, reader: &mut Reader) {

@@ -199,11 +199,7 @@ impl<P: Payload> World<P> {
                     field: field.clone(),
                     value: value.clone(),
                 });
-                match self.node_mut(*node).filter(|node| node.status == Status::Paused) {
-                    Some(node) if node.overdue.contains(&OverdueEvent::ConfigChange) => {}
-                    Some(node) => node.overdue.push(OverdueEvent::ConfigChange),
-                    None => self.handle(*node, cause, recorder, |actor, env| actor.on_config_change(env)),
-                }
+                self.notify_of_change(*node, cause, recorder);
             }
             Command::Preset { template, field, value } => {
                 let presets = Rc::make_mut(&mut self.presets);
@@ -212,6 +208,15 @@ impl<P: Payload> World<P> {
             }
         }
         Ok(())
+    }
+
+    /// Lets a node read its settings and its arrows again. A paused node does so when it resumes.
+    pub(super) fn notify_of_change<R: Recorder<P>>(&mut self, id: NodeId, cause: RecordId, recorder: &mut R) {
+        match self.node_mut(id).filter(|node| node.status == Status::Paused) {
+            Some(node) if node.overdue.contains(&OverdueEvent::ConfigChange) => {}
+            Some(node) => node.overdue.push(OverdueEvent::ConfigChange),
+            None => self.handle(id, cause, recorder, |actor, env| actor.on_config_change(env)),
+        }
     }
 
     /// Returns the value of a configuration field for a template's future nodes.

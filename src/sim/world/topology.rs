@@ -17,7 +17,7 @@ pub(in crate::sim) struct NodeLabel {
     /// The name in digests, links and JSON.
     pub released: Rc<str>,
     template: u32,
-    zone: Option<u16>,
+    pub(super) zone: Option<u16>,
 }
 
 /// The names of a run's nodes, indexed by ID; for [`World::adopt_names`].

@@ -249,6 +249,10 @@ impl Component for Consumer {
         self.poll_queue(cx);
     }
 
+    fn on_dial(&mut self, cx: &mut Context<Self>) {
+        self.dependencies.rewire(cx, &Default::default(), &Default::default());
+    }
+
     fn look(&self, _: &ConsumerConfig) -> Appearance {
         let mut lines = vec![("processed", self.processed.to_string()), ("failed", self.failed.to_string())];
         lines.extend(self.applying.map(|(item, _)| ("applying", label(item))));

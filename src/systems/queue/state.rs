@@ -15,8 +15,8 @@ pub(super) const VIEW: StateView = StateView {
     panels,
     badge,
     probe: |node| {
-        let backlog = node.component::<super::Queue>()?.0?.backlog();
-        Some(crate::model::state::Probe { backlog, waits: Vec::new() })
+        let (backlog, leased, _) = node.component::<super::Queue>()?.0?.broker.counts();
+        Some(crate::model::state::Probe { leased, backlog, waits: Vec::new() })
     },
     jobs_in_progress: super::consumer::jobs_in_progress,
     subjects: super::subject::SUBJECTS,

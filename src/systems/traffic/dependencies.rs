@@ -10,26 +10,30 @@
 //!
 //! A fallback is called only when the call that it replaces has failed, after that call's retries.
 
+mod plan;
+
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use crate::common::balancing::BalancingConfig;
-use crate::common::calls::{CallConfig, OPTIONAL_CALLS, OPTIONAL_CALLS_ANSWERED, OPTIONAL_CALLS_FAILED, RequestFilter};
+use crate::common::calls::{CallConfig, OPTIONAL_CALLS, OPTIONAL_CALLS_ANSWERED, OPTIONAL_CALLS_FAILED};
 use crate::common::failure::{FailureReason, RequestResult};
 use crate::common::request::{Message as Request, RequestMeta};
-use crate::common::request_type::TypeNames;
-use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
+
+use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient};
+use crate::model::Message;
 use crate::model::state::Wait;
-use crate::model::{ComponentKind, Message, Settings};
 use crate::sim::{
-    CompactSort, Component, Config, Context, Indices, LazyIndex, MappedPort, Micros, NodeId, PortMapping, RequestId,
-    RequestKind, RequestOutcome, RngStream, SkipIfDefault, SortedMap, Time, Unhashed,
+    Component, Context, Indices, LazyIndex, MappedPort, Micros, NodeId, PortMapping, RequestId, RequestKind,
+    RequestOutcome, SkipIfDefault, SortedMap, Time, Unhashed,
 };
-use crate::systems::queue::Queue;
 
 use super::cache::Cache;
-use super::database::{Database, KEEPALIVE_INTERVAL};
+use super::database::KEEPALIVE_INTERVAL;
 use super::{SqlMessage, origin_key};
+use plan::{Plan, Step};
+
+/// More than the groups that a node can call in one run.
+const MAX_ENTRIES: u64 = 256;
 
 crate::choice! {
     /// The way in which a request calls several dependencies.
@@ -98,7 +102,9 @@ pub struct Task {
     pub meta: RequestMeta,
     pub started_at: Time,
     parallel: bool,
-    /// The index of the first dependency that has not been considered yet.
+    /// The arrows as they were at its start.
+    plan: Plan,
+    /// The index of the first step of the plan that has not been considered yet.
     next_dependency: usize,
     request: Unhashed<Option<RequestId>>,
     /// The dependencies whose responses are outstanding.
@@ -113,8 +119,9 @@ pub type FinishedTask = Option<(Task, RequestResult)>;
 
 #[derive(Clone, Debug, Default)]
 pub struct Dependencies {
-    /// Cache-aside caches first, and otherwise in the order of the links.
+    /// Every group that the node has had an arrow to. Timers and tasks hold their indices.
     entries: Vec<Dependency>,
+    plan: Plan,
     tasks: SortedMap<u64, Task>,
     tasks_by_origin: LazyIndex,
     last_task_id: u64,
@@ -138,41 +145,6 @@ pub trait Caller: Component<Message = Message> {
 }
 
 impl Dependencies {
-    /// Reads the node's calls from its template. `choosing` and `calling` supply the settings that a call leaves out.
-    pub fn new<C: Caller>(cx: &Context<C>, choosing: &BalancingConfig, calling: &RpcConfig) -> Dependencies {
-        let templates = cx.templates();
-        let dependency = |(template, settings): &(u32, Settings)| {
-            let callee = &templates[*template as usize];
-            let defaults = CallConfig::for_callee(callee.kind);
-            let mut config = CallConfig { choosing: choosing.clone(), calling: calling.clone(), ..defaults };
-            // The document's validation has accepted these settings.
-            settings.iter().for_each(|(name, value)| _ = config.set(name, value));
-            let kind = match callee.kind {
-                Cache::KIND if callee.calls.is_empty() => DependencyKind::CacheAside,
-                Queue::KIND => DependencyKind::Queue,
-                Database::KIND if config.pool_size > 0 => DependencyKind::PooledDatabase,
-                _ => DependencyKind::Other,
-            };
-            let calls = RpcClient::for_incarnation(cx.restarts());
-            let replaces = cx.group(&config.fallback_for.0);
-            Dependency { template: *template, kind, config: Rc::new(config), calls, replaces }
-        };
-        let mut entries: Vec<Dependency> = templates[cx.template() as usize].calls.iter().map(dependency).collect();
-        entries.compact_sort_by_key(|dependency| dependency.kind != DependencyKind::CacheAside);
-        // A queue deduplicates by task ID, so the IDs must not repeat after a restart.
-        Dependencies { entries, last_task_id: cx.now().0, ..Dependencies::default() }
-    }
-
-    /// Applies new defaults. Calls in progress continue.
-    pub fn reconfigure<C: Caller>(&mut self, cx: &mut Context<C>, choosing: &BalancingConfig, calling: &RpcConfig) {
-        for (index, updated) in Dependencies::new(cx, choosing, calling).entries.into_iter().enumerate() {
-            self.entries[index].config = updated.config;
-            if self.entries[index].calls.queued() > 0 {
-                self.with_calls(cx, index, |calls, port, policy| calls.send_queued(port, policy));
-            }
-        }
-    }
-
     /// Opens the connection pools, and [requests the weights](super::request_weights) if a call needs them.
     pub fn connect<C: Caller>(&self, cx: &mut Context<C>) {
         self.renew_pools(cx);
@@ -265,6 +237,7 @@ impl Dependencies {
             meta: RequestMeta { work: SkipIfDefault(None), ..meta },
             started_at: cx.now(),
             parallel: order == CallOrder::Parallel,
+            plan: self.plan.clone(),
             next_dependency: 0,
             request: Unhashed(cx.current_request()),
             outstanding: Indices::default(),
@@ -339,10 +312,10 @@ impl Dependencies {
 
     /// Returns whether a task whose call to this dependency has ended is a miss that another task is already loading.
     fn waits_for_load<C: Caller>(&mut self, cx: &Context<C>, index: usize, task_id: u64) -> bool {
-        let is_cache =
-            |index: usize| self.entries.get(index).is_some_and(|entry| entry.kind == DependencyKind::CacheAside);
-        let is_last_cache = is_cache(index) && !is_cache(index + 1);
-        let Some(task) = self.tasks.get(&task_id).filter(|task| is_last_cache && !task.cache_hit) else { return false };
+        let Some(task) = self.tasks.get(&task_id) else { return false };
+        if task.cache_hit || task.plan.last_cache() != Some(index) {
+            return false;
+        }
         // The setting belongs to the cache's client library, so it applies even while the cache is down.
         let cache = cx.peers().iter().find(|peer| peer.template == self.entries[index].template);
         let config = cache.and_then(|peer| Some(cx.inspect(peer.id)?.component::<Cache>()?.1));
@@ -381,9 +354,10 @@ impl Dependencies {
         task.outstanding.0.retain(|pending| *pending != index);
         if result.is_err() {
             let failed = Some(self.entries[index].template);
-            let takes_over =
-                |other: &Dependency| other.replaces == failed && other.is_needed(task, cx.request_types(), cx.rng());
-            if let Some(fallback) = self.entries.iter().position(takes_over) {
+            let takes_over = |other: &&Step| {
+                self.entries[other.entry].replaces == failed && other.is_needed(task, cx.request_types(), cx.rng())
+            };
+            if let Some(fallback) = task.plan.0.iter().find(takes_over).map(|step| step.entry) {
                 return Some((task_id, self.call(cx, fallback, task_id)));
             }
         }
@@ -409,7 +383,7 @@ impl Dependencies {
 
     /// Returns the number under which the ledger knows an optional call.
     fn call_number(&self, index: usize, task_id: u64) -> u64 {
-        task_id * self.entries.len() as u64 + index as u64
+        task_id * MAX_ENTRIES + index as u64
     }
 
     /// Makes a task's next calls, or finishes it if there are none.
@@ -417,15 +391,16 @@ impl Dependencies {
         loop {
             let task = self.tasks.get_mut(&task_id)?;
             cx.work_on(task.request.0);
-            let index = task.next_dependency;
             let is_blocking =
                 |pending: &usize| !task.parallel || self.entries[*pending].kind == DependencyKind::CacheAside;
             if task.outstanding.0.iter().any(is_blocking) {
                 return None;
             }
-            let Some(dependency) = self.entries.get(index) else {
+            let Some(step) = task.plan.0.get(task.next_dependency) else {
                 return if task.outstanding.0.is_empty() { self.finish(cx, task_id, Ok(())) } else { None };
             };
+            let index = step.entry;
+            let dependency = &self.entries[index];
             task.next_dependency += 1;
             if dependency.kind == DependencyKind::CacheAside && task.meta.write.0 {
                 let key = task.meta.key;
@@ -435,7 +410,7 @@ impl Dependencies {
                 self.tasks.get_mut(&task_id)?.stale_caches.extend(owner);
                 continue;
             }
-            if dependency.replaces.is_some() || !dependency.is_needed(task, cx.request_types(), cx.rng()) {
+            if dependency.replaces.is_some() || !step.is_needed(task, cx.request_types(), cx.rng()) {
                 continue;
             }
             if let failure @ Err(_) = self.call(cx, index, task_id) {
@@ -509,20 +484,6 @@ impl Dependencies {
 impl Dependency {
     fn is_asynchronous(&self) -> bool {
         self.config.asynchronous && self.kind != DependencyKind::CacheAside
-    }
-
-    fn is_needed(&self, task: &Task, types: &TypeNames, rng: &mut RngStream) -> bool {
-        let is_write = task.meta.write.0;
-        let applies = match self.config.requests {
-            _ if self.kind == DependencyKind::CacheAside => !task.cache_hit,
-            RequestFilter::All => true,
-            RequestFilter::Misses => !task.cache_hit,
-            RequestFilter::Reads => !is_write,
-            RequestFilter::Writes => is_write,
-        };
-        applies
-            && self.config.types.carries(types, &task.meta)
-            && (self.config.share >= 1.0 || rng.unit() < self.config.share)
     }
 }
 

@@ -220,7 +220,7 @@ fn sample_unit_interval(spacing: ArrivalProcess, cv2: f64, rng: &mut RngStream) 
 impl LoadGenerator {
     /// Refreshes the set of targets. A generator has no callers, so every neighbor that serves requests is a target.
     fn refresh_backends(&mut self, cx: &Context<Self>) {
-        super::discover(cx, &mut self.calls.chooser, super::serving_peers(cx.peers()).map(|peer| peer.id));
+        super::discover(cx, &mut self.calls.chooser, super::wiring::active_peers(cx).map(|peer| peer.id));
     }
 
     /// Sets the timer of the next arrival, or of a user's next request.
@@ -434,6 +434,7 @@ impl Component for LoadGenerator {
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
+        self.routes = Routes::new(cx);
         self.schedule_load(cx);
         super::request_weights(cx, cx.config().choice);
         let policy = call_policy(cx.config());

@@ -326,6 +326,7 @@ impl Component for LoadBalancer {
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
+        self.routes = Routes::new(cx);
         self.greet_backends(cx);
         if !cx.is_set(&Timer::HealthCheck) {
             self.check_health(cx);

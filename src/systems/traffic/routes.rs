@@ -40,7 +40,7 @@ pub struct Destination {
 
 /// Returns whether a caller routes its requests, instead of treating all backends as one pool.
 pub(super) fn has_routes(caller: &Template<Message>) -> bool {
-    caller.calls.iter().any(|(_, settings)| !settings.is_empty())
+    caller.active_calls().any(|(_, settings)| !settings.is_empty())
 }
 
 impl Routes {
@@ -53,7 +53,7 @@ impl Routes {
             let share = settings.contains_key("share").then_some(config.share);
             Route { template: *template, types: config.types, share }
         };
-        if has_routes(caller) { Routes(caller.calls.iter().map(route).collect()) } else { Routes::default() }
+        if has_routes(caller) { Routes(caller.active_calls().map(route).collect()) } else { Routes::default() }
     }
 
     /// Routes a request. `job_id` is its ID if it reaches a queue.

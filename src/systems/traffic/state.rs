@@ -28,7 +28,7 @@ use super::server::Server;
 
 pub(super) const VIEW: StateView = StateView {
     bottleneck: utilization::bottleneck,
-    probe: |node| Some(Probe { backlog: 0, waits: super::wiring::dependencies_of(node)?.waits() }),
+    probe: |node| Some(Probe { leased: 0, backlog: 0, waits: super::wiring::dependencies_of(node)?.waits() }),
     panels,
     badge,
     subjects: subjects::SUBJECTS,

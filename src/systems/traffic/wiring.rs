@@ -46,7 +46,15 @@ pub(super) fn backends<'a, C: Component<Message = Message>>(
     cx: &Context<'a, C>,
 ) -> impl Iterator<Item = NodeId> + Clone + use<'a, C> {
     let (templates, own_group) = (cx.templates(), cx.template());
-    serving_peers(cx.peers()).filter(move |peer| sends_to(templates, own_group, peer.template)).map(|peer| peer.id)
+    active_peers(cx).filter(move |peer| sends_to(templates, own_group, peer.template)).map(|peer| peer.id)
+}
+
+/// Returns the neighbors that serve requests, except those whose arrows are being removed.
+pub(super) fn active_peers<'a, C: Component<Message = Message>>(
+    cx: &Context<'a, C>,
+) -> impl Iterator<Item = &'a Peer> + Clone + use<'a, C> {
+    let retired = &cx.templates()[cx.template() as usize].retired;
+    serving_peers(cx.peers()).filter(move |peer| !retired.contains(&peer.template))
 }
 
 /// Gives a selector those of these servers that service discovery lists. Returns whether its servers changed.

@@ -7,7 +7,7 @@ use yew::prelude::*;
 use crate::editor::Preset;
 use crate::player::{Action, fault_bars};
 use crate::scenario::Group;
-use crate::ui::hooks::{use_document, use_language, use_selector, use_session_handle};
+use crate::ui::hooks::{use_language, use_selector, use_session_handle};
 
 use super::lesson::Simplifications;
 use super::widgets::Button;
@@ -16,7 +16,7 @@ use super::widgets::Button;
 pub fn DesignSummary() -> Html {
     let lang = use_language();
     let session = use_session_handle();
-    let document = use_document();
+    let document = use_selector(|player| player.timeline().run().structure().clone());
     let faults = use_selector(fault_bars);
 
     let component = |group: &Group| {

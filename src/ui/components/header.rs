@@ -6,7 +6,7 @@ use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use crate::player::{Action, CompareAction, GuideAction, Player};
-use crate::scenario::{all_builtins, gallery_categories, title};
+use crate::scenario::{all_builtins, gallery_categories, gallery_order, title};
 use crate::ui::hooks::{
     LayoutAction, MenuKind, Overlay, Panel, Tab, use_document, use_language, use_layout, use_overlay, use_selector,
     use_session_handle,
@@ -136,8 +136,8 @@ pub fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
             </option>
         }
     };
-    let custom = all_builtins().all(|name| props.name != name).then(|| {
-        let is_edited_copy = all_builtins().any(|name| props.title == title(name));
+    let custom = gallery_order().all(|(_, name)| props.name != name).then(|| {
+        let is_edited_copy = all_builtins().any(|name| props.title == title(name) && props.name != name);
         option(&props.name, &if is_edited_copy { tr!("{} (edited)", props.title) } else { props.title.to_string() })
     });
 

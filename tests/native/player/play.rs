@@ -1,6 +1,7 @@
 //! Play: its health, its direct actions, and the answer to each action.
 
 mod figures;
+mod grow;
 mod harm;
 mod playgrounds;
 mod remedies;

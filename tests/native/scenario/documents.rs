@@ -34,7 +34,7 @@ fn every_built_in_document_is_valid() {
         assert!(!document.summary.is_empty() && !document.hint.is_empty(), "{name} has no summary or no hint");
         count += 1;
     }
-    assert_eq!(builtins().count(), count);
+    assert_eq!(builtins().chain(["grow"]).count(), count);
     assert!(count > 0);
     let mut categorized: Vec<&str> = builtins_by_category().map(|(_, name)| name).collect();
     let mut all: Vec<&str> = builtins().collect();

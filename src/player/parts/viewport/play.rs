@@ -1,8 +1,8 @@
 //! What surrounds the nodes in Play: the buttons that add one, the latency plot, and a playground's panel.
 
 use crate::analysis::norm;
-use crate::model::World;
 use crate::model::state::{self, views_by_size};
+use crate::model::{Node, World};
 use crate::player::queries::narration::Shot;
 use crate::player::queries::state_view;
 use crate::scenario::SimAction;
@@ -132,6 +132,12 @@ impl Viewport {
             return Some(center.offset(0.0, 1.0, half.y - 12.0));
         }
         Some(crate::scene::station_center(center, half))
+    }
+
+    /// Returns half the width and height of a node's shape, in pixels.
+    pub fn half_size(&self, node: &Node) -> Point {
+        let radius = self.screen_radius(node);
+        self.layout.card_half_size(node.template).unwrap_or(Point::new(radius, radius))
     }
 
     pub(super) fn start_slide(&mut self, world: &World) {

@@ -17,7 +17,8 @@ pub fn StartPage() -> Html {
     let overlay = use_overlay();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
-    let open = player.timeline().document();
+    let open = player.timeline().grown_document();
+    let has_grown = open != *player.timeline().document();
 
     let card = |title: &str, description: &'static str, start: Start| {
         html! { <Card title={title.to_owned()} {description} edit={EditCommand::Start(start)} /> }
@@ -28,6 +29,9 @@ pub fn StartPage() -> Html {
             <p class="about">
                 { lang.text("Choose a starting point. The scenario runs while you edit it, and you can share it as a link.") }
             </p>
+            if has_grown {
+                <ul class="cards">{ card("What you have grown", "Keep it as a draft, and edit every setting.", Start::Copy(open.clone())) }</ul>
+            }
             <FlowchartInput />
             { open_file_field("start-file", lang, &session, overlay) }
             <ul class="cards">
@@ -40,11 +44,9 @@ pub fn StartPage() -> Html {
                     { card(template.title, template.summary, Start::Template(template.name.to_owned())) }
                 }
                 { card("Empty canvas", "Choose the components yourself.", Start::Empty) }
-                { card(
-                    &tr!("A copy of “{}”", open.title),
-                    "Edit a copy of the open scenario.",
-                    Start::Copy(open.clone()),
-                ) }
+                if !has_grown {
+                    { card(&tr!("A copy of “{}”", open.title), "Edit a copy of the open scenario.", Start::Copy(open.clone())) }
+                }
             </ul>
         </>
     }

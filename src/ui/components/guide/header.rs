@@ -1,12 +1,9 @@
 //! The top bar of the guided screen.
 
-use std::rc::Rc;
-
 use yew::prelude::*;
 
-use crate::editor::EditCommand;
 use crate::player::{Action, Player};
-use crate::scenario::DEFAULT_SCENARIO;
+use crate::scenario::{DEFAULT_SCENARIO, GROW_SCENARIO};
 use crate::ui::components::code::WorkspaceSwitch;
 use crate::ui::components::play::ModeSwitch;
 use crate::ui::components::widgets::Button;
@@ -28,7 +25,7 @@ pub fn GuidedHeader() -> Html {
                 { lang.text(if is_home { "See how distributed systems work, and how they fail" } else { &document.title }) }
             </h1>
             <a class="command" href="gallery.html">{ lang.text("All scenarios") }</a>
-            <Button id="new" class="command" text="Build your own" onclick={session.callback(Action::Edit(Rc::new(EditCommand::Begin)))} />
+            <Button id="new" class="command" text="Build your own" onclick={session.callback(Action::Open(GROW_SCENARIO.to_owned()))} />
             <ModeSwitch />
             <WorkspaceSwitch />
             <Button id="share" class="share" text="Share" onclick={overlay.open_callback(Overlay::Share)} />

@@ -2,13 +2,16 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, MenuEntry, add_buttons, direct_actions, restart_buttons};
+use crate::player::{Action, MenuEntry, add_buttons, direct_actions, has_parts, part_buttons, restart_buttons};
 use crate::scene::{Point, Target};
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{MenuKind, use_language, use_overlay, use_selector, use_session, use_session_handle};
 
+use super::parts::Parts;
+
 /// The room that the actions need beside a node, in canvas pixels. Without it on the right, they go to the left.
 const ACTIONS_WIDTH: f32 = 190.0;
+const PARTS_WIDTH: f32 = 380.0;
 
 fn position_style(at: Point) -> String {
     format!("--x: {}px; --y: {}px", at.x as i32, at.y as i32)
@@ -43,9 +46,54 @@ pub fn AddButtons() -> Html {
     }
 }
 
-/// The likeliest actions on the selected node or link, beside it.
+/// The buttons that lead to a group's parts, and the actions or the parts of the selection.
 #[component]
 pub fn DirectActions() -> Html {
+    let session = use_session_handle();
+    let buttons = use_selector(part_buttons);
+    let selected = use_selector(|player| player.view().selected);
+    let parts_of = use_state_eq(|| None);
+    use_effect_with(selected, {
+        let parts_of = parts_of.clone();
+        let session = session.clone();
+        move |_| {
+            if *parts_of != session.player().view().selected {
+                parts_of.set(None);
+            }
+        }
+    });
+    let open = |action: Action| {
+        let session = session.clone();
+        let parts_of = parts_of.clone();
+        move |_| {
+            if let Action::Select(target) = action {
+                parts_of.set(target);
+            }
+            session.dispatch(action.clone());
+        }
+    };
+
+    html! {
+        <>
+            for button in buttons {
+                <span key={button.label.clone()} class="opening part" ~style={position_style(button.at)}>
+                    <Button label={button.label.clone()} title={button.label.clone()} onclick={open(button.action)} />
+                </span>
+            }
+            <ActionMenu shows_parts={selected.is_some() && *parts_of == selected} onparts={open(Action::Select(selected))} />
+        </>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct ActionMenuProps {
+    shows_parts: bool,
+    onparts: Callback<MouseEvent>,
+}
+
+/// The likeliest actions on the selected node or link, beside it.
+#[component]
+fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Html {
     let lang = use_language();
     let overlay = use_overlay();
     let session = use_session();
@@ -67,7 +115,8 @@ pub fn DirectActions() -> Html {
     }
     let Some(target) = player.view().selected else { return Html::default() };
     let Some((at, half_width, name)) = place(target) else { return Html::default() };
-    let is_left = at.x + half_width + ACTIONS_WIDTH > player.view().width && at.x > player.view().width / 2.0;
+    let is_left = at.x + half_width + if *shows_parts { PARTS_WIDTH } else { ACTIONS_WIDTH } > player.view().width
+        && at.x > player.view().width / 2.0;
     let edge = Point::new(if is_left { at.x - half_width } else { at.x + half_width }, at.y);
 
     let item = |entry: MenuEntry| {
@@ -85,14 +134,19 @@ pub fn DirectActions() -> Html {
 
     html! {
         <div
-            class={classes!("direct-actions", is_left.then_some("left"))}
+            class={classes!("direct-actions", shows_parts.then_some("parts"), is_left.then_some("left"))}
             ~style={position_style(edge)}
             role="group"
             aria-label={lang.attr("Actions")}
         >
-            <b>{ name }</b>
-            { for direct_actions(&player, target).into_iter().map(item) }
-            <Button class="more" text="More…" onclick={overlay.dropdown_callback(MenuKind::context(Some(target)))} />
+            if *shows_parts {
+                <Parts {target} />
+            } else {
+                <b>{ name }</b>
+                { for direct_actions(&player, target).into_iter().map(item) }
+                if has_parts(player.timeline()) { <Button text="Add or remove a part…" onclick={onparts} /> }
+                <Button class="more" text="More…" onclick={overlay.dropdown_callback(MenuKind::context(Some(target)))} />
+            }
         </div>
     }
 }

@@ -26,6 +26,7 @@ pub fn Health() -> Html {
 
     html! {
         <section class="health" aria-label={lang.attr("Health")}>
+            <super::parts::GoalLine />
             for figure in &model.figures {
                 <div class={classes!(figure.is_bad.then_some("bad"))}>
                     <small>{ lang.text(&figure.title) }</small>

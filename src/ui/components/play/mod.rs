@@ -5,6 +5,7 @@ mod answer;
 mod controls;
 mod header;
 mod health;
+mod parts;
 
 pub use actions::{AddButtons, DirectActions};
 pub use answer::Answer;

@@ -41,7 +41,7 @@ pub fn Exports() -> Html {
     let save_flowchart = {
         let session = session.clone();
         move |_| {
-            let document = session.player().timeline().document().clone();
+            let document = session.player().timeline().grown_document();
             let saved = download::text(&format!("{}.mmd", document.name), "text/plain", &to_mermaid(&document));
             report_download(&session, saved.is_ok());
         }

@@ -1,0 +1,193 @@
+//! Tests a design against a goal, in new runs with different seeds.
+//!
+//! In multiples of the goal's `within`, a run warms up, meets its burst or outage, and is then measured.
+
+use std::rc::Rc;
+
+use crate::model::state::probe;
+use crate::scenario::redesign::Redesign;
+use crate::scenario::{Document, Goal, Outage, Run, SimAction};
+use crate::sim::{RequestOutcome, Time};
+
+use super::harm::BUDGET;
+use super::norm::BURST_JOBS;
+
+const MIN_RUNS: usize = 5;
+const WARM_UP: u64 = 3;
+const END: u64 = 9;
+/// A backlog may take until this time to clear.
+const LAST_END: u64 = 30;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Shortfall {
+    /// Only this share of the requests was answered in time.
+    Answers(f64),
+    /// So many jobs still waited.
+    Backlog(usize),
+    SingleZone,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum GoalVerdict {
+    Met,
+    /// With the node or the zone that was lost.
+    Missed(Shortfall, Option<String>),
+}
+
+pub(crate) struct GoalTest {
+    design: Rc<Document>,
+    goal: usize,
+    victims: Vec<String>,
+    finished: usize,
+    current: Option<Attempt>,
+    /// The most nodes that each group had at the end of a run.
+    needed: Vec<u32>,
+    pub verdict: Option<GoalVerdict>,
+}
+
+impl GoalTest {
+    /// Returns `None` if the goal's settings do not fit the run's design.
+    pub fn new(run: &Run, index: usize) -> Option<GoalTest> {
+        let live = run.design();
+        let goal = live.goals().get(index)?;
+        let mut design = live.with_settings(&Vec::from_iter(goal.settings.clone())).ok()?;
+        design.seed = run.world.seed();
+        design.cues.clear();
+        design.plans.clear();
+        design.checks.clear();
+        let mut victims = Vec::new();
+        for group in design.groups.iter_mut().filter(|group| group.is_owned()) {
+            if let Some(autoscaler) = live.autoscaler_of(&group.name) {
+                group.count = autoscaler.number("least") as u32;
+            }
+            match goal.outage {
+                Some(Outage::Machine) => {
+                    victims.extend((1..=group.count).map(|number| group.naming().name(group.node_prefix(), number)))
+                }
+                Some(Outage::Zone) => {
+                    for zone in &group.zones {
+                        if !victims.contains(zone) {
+                            victims.push(zone.clone());
+                        }
+                    }
+                }
+                None => {}
+            }
+        }
+        let has_one_zone = goal.outage == Some(Outage::Zone) && victims.len() < 2;
+        let verdict = has_one_zone.then_some(GoalVerdict::Missed(Shortfall::SingleZone, None));
+        let needed = design.groups.iter().map(|group| group.count).collect();
+        Some(GoalTest { design: Rc::new(design), goal: index, victims, finished: 0, current: None, needed, verdict })
+    }
+
+    pub fn is_like(&self, other: &GoalTest) -> bool {
+        self.goal == other.goal && self.design == other.design
+    }
+
+    /// Returns the number of machines that the test runs needed. `live` has their sizes.
+    pub fn machines(&self, live: &Run) -> u32 {
+        let size = |name: &str| live.staying(name).first().map_or(1, |node| live.world.machine_size(node));
+        self.design
+            .groups
+            .iter()
+            .zip(&self.needed)
+            .filter(|(group, _)| group.is_owned())
+            .map(|(group, count)| count * size(&group.name))
+            .sum()
+    }
+
+    /// Takes up to `budget` steps. Returns whether there was work to do.
+    pub fn advance(&mut self, budget: u64) -> bool {
+        if self.verdict.is_some() {
+            return false;
+        }
+        let Some(mut attempt) = self.current.take().or_else(|| self.next_attempt()) else { return false };
+        let goal = &self.design.goals()[self.goal];
+        if !attempt.advance(goal, budget) {
+            self.current = Some(attempt);
+            return true;
+        }
+        if let Some(shortfall) = attempt.shortfall() {
+            self.verdict = Some(GoalVerdict::Missed(shortfall, self.victim()));
+            return true;
+        }
+        for (group, count) in self.design.groups.iter().zip(&mut self.needed) {
+            *count = (*count).max(attempt.run.staying(&group.name).len() as u32);
+        }
+        self.finished += 1;
+        if self.finished >= MIN_RUNS.max(self.victims.len()) {
+            self.verdict = Some(GoalVerdict::Met);
+        }
+        true
+    }
+
+    fn victim(&self) -> Option<String> {
+        self.victims.iter().cycle().nth(self.finished).cloned()
+    }
+
+    fn next_attempt(&self) -> Option<Attempt> {
+        let mut run = Run::new(self.design.clone(), self.design.seed.wrapping_add(self.finished as u64)).ok()?;
+        run.ledger.keep_details(true);
+        let mut incident = vec![Redesign::Goal(self.goal).at(&self.design.groups.first()?.name)];
+        incident.extend(self.victim().map(|node| SimAction::Kill { node, disk: false }));
+        Some(Attempt { run, incident, stop: WARM_UP, ended: 0, in_time: 0, measured: 0 })
+    }
+}
+
+struct Attempt {
+    run: Run,
+    incident: Vec<SimAction>,
+    /// The next time at which something is done or read.
+    stop: u64,
+    /// The number of the ledger's ended requests that have been read.
+    ended: u64,
+    in_time: usize,
+    measured: usize,
+}
+
+impl Attempt {
+    /// Returns whether the run has ended.
+    fn advance(&mut self, goal: &Goal, budget: u64) -> bool {
+        let at = |count: u64| Time(count * goal.within.0);
+        let window = at(WARM_UP + u64::from(goal.outage.is_some()))..at(END - 1);
+        for _ in 0..budget {
+            if self.run.next_at().is_some_and(|next| next <= at(self.stop)) && self.run.step(&mut ()) {
+                let ledger = &self.run.ledger;
+                let ended = ledger.ended_since(std::mem::replace(&mut self.ended, ledger.ended_count()));
+                for request in ended.filter(|request| window.contains(&request.entry.started) && request.at <= at(END))
+                {
+                    self.measured += 1;
+                    self.in_time +=
+                        usize::from(request.outcome == RequestOutcome::Answered && request.latency() <= goal.within);
+                }
+                continue;
+            }
+            self.run.advance_clock(at(self.stop));
+            for action in std::mem::take(&mut self.incident) {
+                // A zone may have no node to lose.
+                let _ = self.run.act(&action, &mut ());
+            }
+            if self.stop == END {
+                let ledger = &self.run.ledger;
+                self.measured += ledger
+                    .open()
+                    .filter(|(_, entry)| window.contains(&entry.started) && !ledger.is_optional(entry))
+                    .count();
+            }
+            if self.stop == LAST_END || self.stop >= END && !matches!(self.shortfall(), Some(Shortfall::Backlog(_))) {
+                return true;
+            }
+            self.stop += 1;
+        }
+        false
+    }
+
+    fn shortfall(&self) -> Option<Shortfall> {
+        let share = self.in_time as f64 / self.measured.max(1) as f64;
+        if share < 1.0 - BUDGET {
+            return Some(Shortfall::Answers(share));
+        }
+        let backlog: usize = self.run.world.nodes().map(|(_, node)| probe(node).backlog).sum();
+        (backlog as u64 > BURST_JOBS).then_some(Shortfall::Backlog(backlog))
+    }
+}

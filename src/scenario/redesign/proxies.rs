@@ -1,0 +1,102 @@
+//! The parts that stand between a group and its callers: a load balancer and a rate limiter.
+
+use crate::model::CallRole::{Clients, Proxy, Service};
+use crate::sim::{FieldType, Micros, Value};
+
+use super::draft::Draft;
+use super::{Misfit, Part, TIMEOUT};
+
+/// The interval of health checks, in hops, and the most of them within a call's timeout.
+const CHECK_HOPS: u64 = 10;
+const CHECKS_PER_TIMEOUT: u64 = 4;
+/// A limiter admits this multiple of the present traffic, in bursts of so many seconds but at least so many requests.
+const HEADROOM: f64 = 1.5;
+const BURST_SECONDS: f64 = 0.2;
+const MIN_BURST: f64 = 10.0;
+
+impl Draft<'_> {
+    pub fn add_balancer(&mut self) -> Result<(), Misfit> {
+        if !self.is_own(&[Service]) {
+            return Err(Misfit::WrongComponent);
+        }
+        if self.is_behind(Part::Balancer) {
+            return Err(Misfit::Present);
+        }
+        let arrows = self.arrows_to(self.name);
+        let interval = self.hops(CHECK_HOPS).max(Micros(self.longest_timeout(&arrows).0 / CHECKS_PER_TIMEOUT));
+        let checks = [("health_check_interval", interval.to_value()), ("unhealthy_threshold", Value::Number(2.0))];
+        self.interpose(Part::Balancer, &arrows, &checks)?;
+        self.group_mut().count += 1;
+        Ok(())
+    }
+
+    pub fn add_limiter(&mut self) -> Result<(), Misfit> {
+        if !self.is_own(&[Service, Proxy]) {
+            return Err(Misfit::WrongComponent);
+        }
+        if self.is_behind(Part::Limiter) || Part::of_kind(&self.group().kind) == Some(Part::Limiter) {
+            return Err(Misfit::Present);
+        }
+        let mut arrows = self.arrows_to(self.name);
+        arrows.retain(|arrow| self.role(self.caller(*arrow)) == Clients);
+        let limit = (HEADROOM * self.demand().requests).ceil().max(1.0);
+        let burst = (BURST_SECONDS * limit).ceil().max(MIN_BURST);
+        // Unlike least connections, this policy avoids a node whose calls keep failing.
+        let config = [("limit", limit.to_value()), ("burst", burst.to_value()), ("choice", Value::text("nearest"))];
+        self.interpose(Part::Limiter, &arrows, &config)
+    }
+
+    /// Returns 0 if a caller waits forever.
+    fn longest_timeout(&self, arrows: &[usize]) -> Micros {
+        let timeouts =
+            Vec::from_iter(arrows.iter().map(|arrow| self.design.arrow_timeout(self.caller(*arrow), self.name)));
+        if timeouts.contains(&Micros::ZERO) { Micros::ZERO } else { timeouts.into_iter().max().unwrap_or_default() }
+    }
+
+    /// Leads these arrows through a new proxy.
+    fn interpose(&mut self, part: Part, arrows: &[usize], config: &[(&str, Value)]) -> Result<(), Misfit> {
+        if arrows.is_empty() {
+            return Err(Misfit::NoCaller);
+        }
+        self.check_movable(arrows)?;
+        let defaults =
+            [("choice", Value::text("least-connections")), (TIMEOUT, self.longest_timeout(arrows).to_value())];
+        let proxy = self.new_group(part.key(), &[&defaults, config].concat()).name.clone();
+        for arrow in arrows {
+            self.design.links[*arrow].between.1.clone_from(&proxy);
+        }
+        self.design.links.push(self.new_link(&proxy, self.name, Some(Default::default())));
+        Ok(())
+    }
+
+    /// A caller that waits for announcements, or names its callee in a fallback, would not follow to another group.
+    fn check_movable(&self, arrows: &[usize]) -> Result<(), Misfit> {
+        for &arrow in arrows {
+            let awaits_readiness =
+                self.design.arrow_setting(self.caller(arrow), self.name, "announced") == Some(Value::Flag(true));
+            if awaits_readiness || self.has_fallback(arrow) {
+                return Err(Misfit::Entangled);
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes a proxy, whose callers then call its only callee.
+    pub fn bypass(&mut self) -> Result<(), Misfit> {
+        let arrows = self.arrows_to(self.name);
+        self.check_movable(&arrows)?;
+        let [onward] = self.arrows_from(self.name)[..] else { return Err(Misfit::Entangled) };
+        let callee = self.callee(onward).to_owned();
+        let has_controller = self.design.links.iter().any(|link| link.call.is_none() && link.touches(self.name));
+        let is_linked = |arrow: &usize| self.design.calls().any(|call| call == (self.caller(*arrow), &*callee));
+        // A caller treats a store, such as a cache or a queue, otherwise than a proxy does.
+        if has_controller || arrows.iter().any(is_linked) || !matches!(self.role(&callee), Service | Proxy) {
+            return Err(Misfit::Entangled);
+        }
+        for arrow in arrows {
+            self.design.links[arrow].between.1.clone_from(&callee);
+        }
+        self.delete(self.name);
+        Ok(())
+    }
+}
