@@ -1,4 +1,4 @@
-// Measures how soon an action of Play is painted, the frame rate while its answer is computed, and how soon a remedy is offered.
+// Measures how soon an action of Play is painted, the frame rate while its answer is computed, and how soon a remedy or a goal's verdict comes.
 //
 //   make bench ONLY=playing
 
@@ -51,5 +51,22 @@ const [killedAt, simulated] = [performance.now(), await clock(page)];
 await page.locator(".remedies button").first().waitFor();
 const waited = (performance.now() - killedAt) / 1000;
 console.log(`\nThe first remedy for 7 groups took ${waited.toFixed(1)} s, in which ${((await clock(page)) - simulated).toFixed(1)} s played.`);
+await page.context().close();
+
+const parts = "server~bigger-machine server~bigger-machine server~balancer server~replica database~cache database~queue database~replica balancer~replica cache~replica queue~replica server~zone";
+const actions = parts.split(" ").map((part) => `set~${part.replace("~", "~add~")}~1s.`).join("");
+for (const goal of [6, 7]) {
+  const { page: grown } = await visit(browser, `${host.url}/#1~grow.${actions}set~users~goal~${goal}~2s.at~3s.play.view~playground.end`, { width: 1440, height: 900 });
+  await grown.getByRole("button", { name: "Add a part at server" }).click();
+  const addedAt = performance.now();
+  /** @type {number} */
+  const delay = await grown.getByRole("button", { name: "One more server" }).evaluate(timeClick);
+  const verdict = grown.getByText("with 26 machines").waitFor().then(() => (performance.now() - addedAt) / 1000);
+  /** @type {number[]} */
+  const intervals = await grown.evaluate(frameIntervals, FRAMES);
+  const rate = (1000 * FRAMES) / intervals.reduce((sum, interval) => sum + interval);
+  console.log(`Goal ${goal} of grow: a part is painted in ${delay.toFixed(0)} ms, the verdict takes ${(await verdict).toFixed(1)} s, at ${rate.toFixed(0)} fps.`);
+  await grown.context().close();
+}
 await browser.close();
 await host.close();

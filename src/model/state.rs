@@ -197,6 +197,8 @@ pub(crate) struct Probe {
     pub backlog: usize,
     /// The stored jobs that a worker has taken, but not finished.
     pub leased: usize,
+    /// Whether a request or a job of the node waits for another node.
+    pub awaits_responses: bool,
     pub waits: Vec<Wait>,
 }
 

@@ -113,7 +113,7 @@ impl<'a> Station<'a> {
         }
     }
 
-    /// Marks the left edge with the letter of the node's zone, and with the size of a bigger machine.
+    /// Marks the corner with the letter of the node's zone, and with the size of a bigger machine.
     fn draw_tags(&self, scene: &Scene, layer: &mut Layer) {
         const RADIUS: f32 = 9.0;
         let mut tags = Vec::new();
@@ -127,7 +127,9 @@ impl<'a> Station<'a> {
         if let size @ 2..10 = scene.world.machine_size(self.node) {
             tags.push((format!("×{size}"), ColorRole::Muted));
         }
-        let mut at = self.body.min.offset(0.0, 1.0, RADIUS.min(0.25 * self.height()));
+        // The room for them is on the side where the links arrive.
+        let flow = scene.layout.flow();
+        let mut at = self.body.min.offset(flow.y, flow.x, RADIUS).offset(flow.x, flow.y, -4.0);
         for (text, color) in tags {
             layer.circle(at, RADIUS, Some(color), None);
             layer.texts.push(Text {
@@ -135,7 +137,12 @@ impl<'a> Station<'a> {
                 halo: false,
                 ..Text::label(at.offset(0.0, 1.0, 4.0), text, ColorRole::Paper)
             });
-            if self.height() < TWO_LINES { at.x -= 2.0 * RADIUS } else { at.y += 2.0 * RADIUS + 1.0 }
+            let step = if flow.x > 0.0 && self.height() < TWO_LINES {
+                Point::new(-1.0, 0.0)
+            } else {
+                Point::new(flow.y, flow.x)
+            };
+            at = at.offset(step.x, step.y, 2.0 * RADIUS + 1.0);
         }
     }
 
@@ -162,6 +169,9 @@ impl<'a> Station<'a> {
             if !self.is_plain() {
                 room = name_room(self.sprite.card.unwrap_or_default());
                 at.x = max.x - 0.5 * (room + PADDING);
+            }
+            if width(&name) > room && scene.world.is_rewired() {
+                return self.draw_icon(layer, Point::new(at.x, self.sprite.at.y), ICON);
             }
             if width(&name) > room {
                 name = name_suffix(&name).to_owned();

@@ -92,6 +92,7 @@ test("bad input names its line and keeps the design", async (t) => {
 test("on a phone, the editor has a field for a flowchart", async (t) => {
   const page = await stage.open(t, "", { width: 390, height: 844, theme: "dark", firstVisit: true });
   await page.getByRole("button", { name: "Build your own" }).click();
+  await page.getByRole("button", { name: "Edit", exact: true }).click();
   await page.getByText("Import a Mermaid flowchart").click();
   await page.getByRole("textbox", { name: "Mermaid flowchart" }).fill(SHOP);
   await page.getByRole("button", { name: "Import", exact: true }).click();

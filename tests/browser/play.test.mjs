@@ -157,6 +157,7 @@ test("Play is one click from the gallery and from a lesson, and Tools keeps its 
 test("Build your own opens in the frame of Play, and a drawn architecture can be played with", async (t) => {
   const page = await stage.open(t, "", DESKTOP);
   await button(page, "Build your own").click();
+  await button(page, "Edit").click();
   await page.getByRole("button", { name: "Servers behind a load balancer" }).click();
   await page.locator(".health").getByText("requests that succeed").waitFor();
   assert.equal(await page.locator(".toolbar, .state-view, .side").count(), 0);

@@ -90,6 +90,7 @@ test("on a phone, Build your own opens a file", async (t) => {
   const page = await stage.open(t, "", { width: 390, height: 844, firstVisit: true });
   assert.equal(await page.locator("input[type=file]").count(), 0);
   await page.getByRole("button", { name: "Build your own" }).click();
+  await page.getByRole("button", { name: "Edit", exact: true }).click();
   const field = page.getByLabel("Open a scenario or a recording");
   await field.waitFor();
   assert.deepEqual(await sticksOut(page), []);

@@ -16,7 +16,7 @@ use super::faults::action;
 use super::values::{chance, pick};
 
 /// Chooses among the changes that fit, so that each kind of change is about as likely.
-pub fn random_change(run: &Run, rng: &mut RngStream) -> SimAction {
+fn random_change(run: &Run, rng: &mut RngStream) -> SimAction {
     let design = run.design();
     for _ in 0..1_000 {
         let part = pick(rng, Part::ALL);
@@ -63,6 +63,10 @@ pub fn rewiring_loses_no_request_and_ends_as_the_written_design(seeds: u64) {
         let mut design = Design::generate(seed, Style::Generous);
         // A limiter would reject some requests of a Poisson burst, as it should.
         design.configure(0, json!({ "spacing": "regular" }));
+        // A queue cannot drain if its workers never catch up.
+        for workers in Vec::from_iter(design.of_kind("consumer")) {
+            design.groups[workers]["service"] = json!({ "constant": "5ms" });
+        }
         let mut run = design.start();
         wait(&mut run, Micros::secs(2));
         let mut done = Vec::new();

@@ -47,7 +47,8 @@ pub struct GoalModel {
     pub is_met: bool,
     /// The name of the built-in lesson that explains the problem.
     pub lesson: Option<String>,
-    pub button: Option<(&'static str, Action)>,
+    /// The last one is the main one.
+    pub buttons: Vec<(&'static str, Action)>,
 }
 
 pub fn current_goal(player: &Player) -> Option<GoalModel> {
@@ -62,12 +63,15 @@ pub fn current_goal(player: &Player) -> Option<GoalModel> {
         status: tr!("You have {}.", machines(run.machines())),
         is_met: false,
         lesson: goal.lesson.clone(),
-        button: None,
+        buttons: Vec::new(),
     };
     let Some(test) = &player.play.goal.test else {
-        model.button = Some(("Start the goal", start(index)));
+        model.buttons.push(("Start the goal", start(index)));
         return Some(model);
     };
+    if !goal.burst.is_empty() {
+        model.buttons.push(("Burst again", start(index)));
+    }
     match &test.verdict {
         None => model.status = tr!("Testing your design…"),
         Some(GoalVerdict::Met) if index + 1 == goals.len() => {
@@ -77,7 +81,7 @@ pub fn current_goal(player: &Player) -> Option<GoalModel> {
         Some(GoalVerdict::Met) => {
             model.is_met = true;
             model.status = tr!("Your design passed its test runs, with {}.", machines(test.machines(run)));
-            model.button = Some(("Next goal", start(index + 1)));
+            model.buttons.push(("Next goal", start(index + 1)));
         }
         Some(GoalVerdict::Missed(shortfall, victim)) => {
             let victim = victim.as_deref().map(|name| namesake(name, goal, run));
@@ -85,9 +89,7 @@ pub fn current_goal(player: &Player) -> Option<GoalModel> {
             if let Some(node) = victim
                 && run.world.nodes().all(|(_, node)| node.status != Status::Crashed)
             {
-                model.button = Some(("Show me", Action::Act(SimAction::Kill { node, disk: false })));
-            } else if !goal.burst.is_empty() {
-                model.button = Some(("Burst again", start(index)));
+                model.buttons.push(("Show me", Action::Act(SimAction::Kill { node, disk: false })));
             }
         }
     }

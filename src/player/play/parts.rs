@@ -14,6 +14,8 @@ use super::direct_actions::AddButton;
 
 /// More buttons would hide the picture. Each node's actions still lead to its parts.
 const MAX_BUTTONS: usize = 12;
+/// Keeps a button off the name of its node and off the next node, in pixels.
+const INSET: Point = Point::new(6.0, 6.0);
 const ADDED_RETRIES: u32 = 2;
 const FIRST_TIMEOUT: Micros = Micros::secs(1);
 
@@ -52,7 +54,7 @@ pub fn part_buttons(player: &Player) -> Vec<AddButton> {
         let half = player.viewport().half_size(node);
         buttons.push(AddButton {
             label: tr!("Add a part at {}", run.world.group_name(node.template)),
-            at: Point::new(center.x + half.x, center.y - half.y),
+            at: Point::new(center.x + half.x - INSET.x, center.y - half.y - INSET.y),
             action: Action::Select(Some(Target::Node(node.id))),
         });
     }

@@ -233,7 +233,8 @@ impl<'a> Draft<'a> {
     /// A removed group keeps its name while it drains, and records still need its kind afterward.
     fn is_free(&self, name: &str, kind: &str) -> bool {
         let is_reusable = |index: u32| {
-            self.world.members(index as usize).is_empty() && self.world.templates()[index as usize].kind == kind
+            let is_alike = self.world.templates()[index as usize].kind == kind;
+            self.world.is_unused(index) || is_alike && self.world.members(index as usize).is_empty()
         };
         self.world.find_template(name).is_none_or(is_reusable)
             && self.design.groups.iter().all(|group| !group.matches_name(name) && group.node_prefix() != name)

@@ -1,5 +1,6 @@
 //! Connection draining: the nodes and links that a design no longer has finish their work, and are then removed.
 
+use crate::common::calls::has_call;
 use crate::model::state::probe;
 use crate::model::{CallRole, Message, Node, World};
 use crate::sim::{Command, Micros, NodeId, Rotation, Status, Time};
@@ -36,7 +37,7 @@ fn is_call(message: &Message) -> bool {
 fn is_busy(node: &Node) -> bool {
     // Idle workers keep polling a queue.
     let is_polled = CallRole::of(node.kind).is_job_source();
-    node.blocked > 0 || node.inbox().chain(node.serving()).any(|job| !is_polled || is_call(job.message))
+    probe(node).awaits_responses || node.inbox().chain(node.serving()).any(|job| !is_polled || is_call(job.message))
 }
 
 fn is_joining(node: &Node) -> bool {
@@ -68,33 +69,64 @@ impl Run {
     pub(super) fn poll_drain(&mut self) {
         let is_waiting = self.withdraw_replaced();
         let Some(mut drain) = self.rollout.drain.take() else { return };
+        let needed = self.needed_for_jobs(&drain);
+        drain.nodes.retain(|id| !needed.contains(id));
         let links = self.world.retired_links();
-        if is_waiting || !self.has_drained(&drain, &links) {
-            drain.next_poll += drain.interval;
-            self.rollout.drain = Some(drain);
-            return;
+        if !is_waiting && self.has_drained(&drain, &links) {
+            for (a, b) in links {
+                self.command(&Command::Unwire { a, b });
+            }
+            for node in drain.nodes.drain(..) {
+                self.command(&Command::Remove { node });
+            }
+            let mut kept = Vec::from_iter(
+                self.structure().groups.iter().filter_map(|group| self.world.find_template(&group.name)),
+            );
+            kept.extend(needed.iter().filter_map(|id| self.world.group_index(*id)));
+            self.world.prune_templates(&kept);
+            if needed.is_empty() {
+                return;
+            }
         }
-        for (a, b) in links {
-            self.command(&Command::Unwire { a, b });
+        drain.nodes.extend(needed);
+        drain.next_poll += drain.interval;
+        self.rollout.drain = Some(drain);
+    }
+
+    /// Returns the leaving nodes that store jobs, and those of removed groups that the jobs pass on their way.
+    fn needed_for_jobs(&self, drain: &Drain) -> Vec<NodeId> {
+        let nodes = || drain.nodes.iter().filter_map(|id| self.world.node(*id));
+        let mut needed = Vec::from_iter(nodes().filter(|node| probe(node).backlog + probe(node).leased > 0));
+        let is_next = |node: &Node, needed: &[&Node]| {
+            node.rotation != Rotation::Withdrawn
+                && needed.iter().all(|known| known.id != node.id)
+                && needed.iter().any(|known| has_call(self.world.templates(), known.template, node.template))
+        };
+        while let Some(next) = nodes().find(|node| is_next(node, &needed)) {
+            needed.push(next);
         }
-        for node in drain.nodes {
-            self.command(&Command::Remove { node });
-        }
-        let kept =
-            Vec::from_iter(self.structure().groups.iter().filter_map(|group| self.world.find_template(&group.name)));
-        self.world.prune_templates(&kept);
+        needed.iter().map(|node| node.id).collect()
     }
 
     fn has_drained(&self, drain: &Drain, links: &[(NodeId, NodeId)]) -> bool {
         let nodes = || drain.nodes.iter().filter_map(|id| self.world.node(*id));
-        if drain.since == self.world.now() || nodes().map(probe).any(|jobs| jobs.backlog + jobs.leased > 0) {
+        if drain.since == self.world.now() {
             return false;
         }
         if self.world.now() >= drain.since + MAX_DRAIN_TIME {
             return true;
         }
         let is_leaving = |from, to| drain.nodes.contains(&from) || links.contains(&(from, to));
-        let mut calls = self.world.flights().filter(|flight| is_call(&flight.message));
+        // A worker that is withdrawn polls no more, but its last poll may still bring a job.
+        let is_last_poll = |id| {
+            self.world
+                .node(id)
+                .is_some_and(|node| node.rotation == Rotation::Withdrawn && CallRole::of(node.kind) == CallRole::Worker)
+        };
+        let mut calls = self
+            .world
+            .flights()
+            .filter(|flight| is_call(&flight.message) || is_last_poll(flight.from) || is_last_poll(flight.to));
         !nodes().any(is_busy)
             && !calls.any(|call| is_leaving(call.from, call.to) || is_leaving(call.to, call.from))
             && self.ledger.open().all(|(_, request)| request.started > drain.since)

@@ -260,7 +260,12 @@ impl Layout {
         }
         // A row keeps a line for its names before the links get longer.
         let with_names = Vec::from_iter(sizes.iter().map(|(min, max)| (min.max(TWO_LINES + 1.0), *max)));
-        let places = divide(room.x, &with_names, MIN_ROW_GAP).or_else(|| divide(room.x, &sizes, MIN_ROW_GAP))?;
+        let mut all_named = with_names.clone();
+        // The numbers alone do not identify the nodes of a row that has several groups.
+        for ((min, _), tier) in all_named.iter_mut().zip(&tiers).filter(|(_, tier)| tier.groups.len() > 1) {
+            *min = min.max(tier.lines(room.y) * (TWO_LINES + MIN_SPACE));
+        }
+        let places = [all_named, with_names, sizes].iter().find_map(|sizes| divide(room.x, sizes, MIN_ROW_GAP))?;
         self.headings.clear();
         self.bounds = None;
         for (index, (tier, (center, size))) in tiers.iter().zip(places).enumerate() {

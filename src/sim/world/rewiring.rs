@@ -17,6 +17,11 @@ impl<P: Payload> World<P> {
         self.templates.iter().position(|template| *template.name == *name).map(|index| index as u32)
     }
 
+    /// Returns whether a template has never had a node.
+    pub(crate) fn is_unused(&self, template: u32) -> bool {
+        self.placed_counts[template as usize] == 0
+    }
+
     pub(crate) fn nodes_of(&self, template: u32) -> impl Iterator<Item = &Node<P>> {
         self.members(template as usize).iter().filter_map(|id| self.node(*id))
     }

@@ -20,7 +20,7 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     probe: |node| {
         let backlog = node.component::<super::topic::Topic>()?.0?.backlog? as usize;
-        Some(crate::model::state::Probe { leased: 0, backlog, waits: Vec::new() })
+        Some(crate::model::state::Probe { backlog, ..Default::default() })
     },
     observers: || vec![Box::new(Progress::default())],
     subjects: super::subject::SUBJECTS,

@@ -16,7 +16,7 @@ pub(super) const VIEW: StateView = StateView {
     badge,
     probe: |node| {
         let (backlog, leased, _) = node.component::<super::Queue>()?.0?.broker.counts();
-        Some(crate::model::state::Probe { leased, backlog, waits: Vec::new() })
+        Some(crate::model::state::Probe { leased, backlog, ..Default::default() })
     },
     jobs_in_progress: super::consumer::jobs_in_progress,
     subjects: super::subject::SUBJECTS,

@@ -28,7 +28,10 @@ use super::server::Server;
 
 pub(super) const VIEW: StateView = StateView {
     bottleneck: utilization::bottleneck,
-    probe: |node| Some(Probe { leased: 0, backlog: 0, waits: super::wiring::dependencies_of(node)?.waits() }),
+    probe: |node| {
+        let waits = super::wiring::dependencies_of(node)?.waits();
+        Some(Probe { waits, awaits_responses: super::awaits_responses(node), ..Probe::default() })
+    },
     panels,
     badge,
     subjects: subjects::SUBJECTS,

@@ -20,6 +20,8 @@ const SIDE_PANEL_WIDTH: f32 = 640.0;
 const PANEL_SHARE: f32 = 0.38;
 /// A group with more replicas is drawn as a stack, if the design stacks it at all.
 const MAX_UNSTACKED: usize = 12;
+/// On a phone, a system that grows beyond this many nodes takes the room of the plot.
+const MAX_NODES_WITH_PLOT: usize = 6;
 const MAX_MARKED_ACTIONS: usize = 12;
 
 #[derive(Clone, Default)]
@@ -27,6 +29,7 @@ pub(super) struct Surroundings {
     /// The ID of the state view's panel that is shown with the nodes.
     panel: Option<String>,
     has_requests: bool,
+    is_crowded: bool,
     pub slide: Option<Slide>,
     node_count: usize,
     /// Whether it is for an export, which has no wall clock, and in which a scrolling plot would change every frame.
@@ -66,11 +69,15 @@ impl Viewport {
         let views = views_by_size(groups.iter().map(|group| (&*group.kind, group.count)));
         let mut workloads = views.iter().flat_map(|view| view.health.workloads);
         self.play.has_requests = workloads.any(|workload| groups.iter().any(|group| group.kind == workload.client));
+        self.play.is_crowded = world.is_rewired() && world.nodes().count() > MAX_NODES_WITH_PLOT;
         self.play.panel = timeline.playground().and_then(|playground| playground.panel.clone());
         self.set_focus(Focus { respaces: true, is_play: true, ..focus });
     }
 
     pub fn has_plot(&self) -> bool {
+        if self.play.is_crowded && self.view.width < SIDE_PANEL_WIDTH {
+            return false;
+        }
         self.focus.is_play && self.play.has_requests && self.play.panel.is_none() && plot_height(&self.view) > 0.0
     }
 

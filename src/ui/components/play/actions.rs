@@ -139,10 +139,10 @@ fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Htm
             role="group"
             aria-label={lang.attr("Actions")}
         >
+            <b>{ name }</b>
             if *shows_parts {
                 <Parts {target} />
             } else {
-                <b>{ name }</b>
                 { for direct_actions(&player, target).into_iter().map(item) }
                 if has_parts(player.timeline()) { <Button text="Add or remove a part…" onclick={onparts} /> }
                 <Button class="more" text="More…" onclick={overlay.dropdown_callback(MenuKind::context(Some(target)))} />

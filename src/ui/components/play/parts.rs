@@ -59,8 +59,8 @@ pub fn GoalLine() -> Html {
     html! {
         <p class={classes!("next-goal", goal.is_met.then_some("met"))}>
             <span role="status"><strong>{ goal.title }</strong>{ " " }<span>{ keep_units(&goal.status) }</span></span>
-            if let Some(href) = lesson { <a {href} target="_blank" rel="noopener">{ lang.text("Lesson") }</a> }
-            if let Some((text, action)) = goal.button { <Button {text} onclick={session.callback(action)} /> }
+            if let Some(href) = lesson { <a {href} target="_blank" rel="noopener">{ lang.text("Lesson ↗") }</a> }
+            for (text, action) in goal.buttons { <Button {text} onclick={session.callback(action)} /> }
         </p>
     }
 }

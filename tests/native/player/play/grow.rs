@@ -49,7 +49,7 @@ fn change(player: &mut Player, steps: &str) {
         let value = value.parse().map_or(Value::text(value), Value::Number);
         let count = player.timeline().applied_count();
         player.dispatch(Action::Act(SimAction::Set { node: node.to_owned(), field: field.to_owned(), value }));
-        assert_eq!(player.timeline().applied_count(), count + 1, "{step}");
+        assert_eq!(player.timeline().applied_count(), count + 1, "{step}: {:?}", player.notices());
     }
     settle(player);
 }
@@ -61,7 +61,7 @@ fn labels(player: &Player, target: Target) -> Vec<String> {
 #[test]
 fn each_goal_is_a_new_problem_with_two_solutions() {
     let mut errors = Vec::new();
-    for seed in sample(0..5, 0, 5) {
+    for seed in sample(0..5, 1, 5) {
         for path in PATHS {
             let mut player = start(3 + 100 * seed);
             for (number, steps) in (1..).zip(path) {
