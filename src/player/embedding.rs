@@ -288,6 +288,9 @@ fn write_link(player: &Player, at: Option<Time>, digest: Option<u64>, with_state
     let views = player.views().iter().chain(with_state.then_some(&ViewKind::State));
     // An embed keeps playing. Of a lesson, it has only the picture of the guided screen.
     let views = views.map(|kind| kind.name()).chain(player.is_guided().then_some(link::GUIDED_VIEW));
+    let frame =
+        display.views.iter().map(String::as_str).filter(|view| [link::PLAY_VIEW, link::PLAYGROUND_VIEW].contains(view));
+    let views = views.chain(frame);
     let views = views.chain(player.is_following().then_some(link::FOLLOW_VIEW)).map(str::to_owned).collect();
     let step = display.step.filter(|_| player.is_guided());
     let display = ViewState { digest, views, step, playing: true, ..display };

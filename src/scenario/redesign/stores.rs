@@ -24,6 +24,7 @@ const COOLDOWN: u64 = 50;
 /// The workers can take this multiple of the present writes.
 const HEADROOM: f64 = 2.0;
 const MAX_WORKERS: u32 = 32;
+const QUEUE_COOLDOWN: Micros = Micros::secs(20);
 
 /// The requests that make a call.
 #[derive(Clone, Copy)]
@@ -177,8 +178,8 @@ impl Draft<'_> {
         let queue = self.new_group("queue", &[("visibility", Micros(2 * patience.0).to_value())]);
         queue.cores = Some(16);
         let queue = queue.name.clone();
-        let workers = self
-            .new_group("worker", &[("poll", self.hops(POLL_INTERVAL).to_value()), ("patience", patience.to_value())]);
+        let settings = [("poll", self.hops(POLL_INTERVAL)), ("patience", patience), ("queue_cooldown", QUEUE_COOLDOWN)];
+        let workers = self.new_group("worker", &settings.map(|(name, time)| (name, time.to_value())));
         workers.count = count.clamp(2, MAX_WORKERS);
         workers.service = Some(HANDLING);
         let workers = workers.name.clone();

@@ -5,6 +5,7 @@
 //! If it has dependencies, it calls them for each message, as a write. After a failed call, the message is redelivered.
 //! It can also take its jobs from a partitioned log, through [`Subscriptions`].
 
+use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
 use crate::common::calls::{OPTIONAL_CALLS, OPTIONAL_CALLS_ANSWERED, OPTIONAL_CALLS_FAILED, has_call};
@@ -12,7 +13,7 @@ use crate::common::panels::{JOBS_FAILED, JOBS_FINISHED};
 use crate::common::request::RequestMeta;
 use crate::common::rpc;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric, Node, TimerKind, World};
-use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, Work};
+use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, Time, Work};
 use crate::systems::log::subscriptions::{self, Subscriptions};
 use crate::systems::log::{APPLY_RETRY_TIMER, JOIN_RETRY_TIMER};
 use crate::systems::traffic::SqlMessage;
@@ -33,6 +34,9 @@ crate::config! {
         patience: Micros = Micros::secs(8), in 0.01, 3600;
         /// The interval between poison messages: a message fails if its number is a multiple of this. 0 means none.
         poison: u32 = 0, in 0, 1000000;
+        later:
+        /// How long to avoid a queue that did not answer a poll, if there is another. 0 means that it is not avoided.
+        queue_cooldown: Micros = Micros::ZERO, in 0, 3600;
     }
 }
 
@@ -70,6 +74,8 @@ pub struct Consumer {
     pub(in crate::systems) dependencies: Dependencies,
     /// The queues that have been polled since the last job or pause, if there are several.
     polled: SkipIfDefault<Vec<NodeId>>,
+    /// The queues that have not answered their last poll, and until when they are avoided.
+    silent: SkipIfDefault<BTreeMap<NodeId, Time>>,
     subscriptions: Subscriptions,
 }
 
@@ -109,9 +115,19 @@ impl Consumer {
         (queues.filter(|queue| is_source(queue.template)).map(|queue| queue.id).collect(), has_arrows)
     }
 
+    /// Like `sources`, but without the queues that are avoided, unless that leaves none.
+    fn usable_sources(&self, cx: &Context<Self>) -> (Vec<NodeId>, bool) {
+        let (mut queues, has_arrows) = Consumer::sources(cx);
+        let is_usable = |queue: &NodeId| self.silent.0.get(queue).is_none_or(|until| *until <= cx.now());
+        if queues.iter().any(is_usable) {
+            queues.retain(is_usable);
+        }
+        (queues, has_arrows)
+    }
+
     /// Polls a random queue that has not been found empty yet, unless a job is waiting or in progress.
     fn poll_queue(&mut self, cx: &mut Context<Self>) {
-        let (mut queues, has_arrows) = Consumer::sources(cx);
+        let (mut queues, has_arrows) = self.usable_sources(cx);
         let has_several = queues.len() > 1;
         if queues.iter().all(|queue| self.polled.0.contains(queue)) {
             self.polled.0.clear();
@@ -121,6 +137,9 @@ impl Consumer {
             let index = if has_arrows || has_several { cx.rng().below(queues.len() as u64) as usize } else { 0 };
             self.polled.0.extend(has_several.then_some(queues[index]));
             cx.send(queues[index], QueueMessage::Receive.into());
+            if cx.config().queue_cooldown > Micros::ZERO {
+                self.silent.0.insert(queues[index], cx.now() + cx.config().patience + cx.config().queue_cooldown);
+            }
         }
         cx.set(Timer::Poll, cx.config().patience);
     }
@@ -131,7 +150,7 @@ impl Consumer {
         if self.is_waiting() {
             return;
         }
-        if !self.polled.0.is_empty() && Consumer::sources(cx).0.iter().any(|queue| !self.polled.0.contains(queue)) {
+        if !self.polled.0.is_empty() && self.usable_sources(cx).0.iter().any(|queue| !self.polled.0.contains(queue)) {
             return self.poll_queue(cx);
         }
         cx.set(Timer::Poll, cx.config().poll);
@@ -210,6 +229,7 @@ impl Component for Consumer {
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
+        self.silent.0.remove(&from);
         if let (Some(index), Message::Request(response)) = (self.dependencies.index_of(cx, from), &message) {
             let finished = self.dependencies.on_message(cx, index, from, response);
             return self.resume(cx, finished);

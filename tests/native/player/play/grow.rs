@@ -141,3 +141,12 @@ fn a_link_and_undo_restore_the_parts_the_goal_and_the_picture() {
     assert!(!current_goal(&player).unwrap().is_met);
     assert_eq!(player.node_position(server), place);
 }
+
+#[test]
+fn an_embed_keeps_the_goal() {
+    let mut player = open(LINK);
+    change(&mut player, "users goal 1, server add balancer");
+    let address = faultline::player::embedding::EmbedOptions::new(&player).address("");
+    let embed = open(address.split_once('#').unwrap().1);
+    assert!(current_goal(&embed).unwrap().is_met);
+}
