@@ -1,11 +1,15 @@
-# Tests every push. A tag such as v0.1.0 also creates a release with the command line's binaries, and deploys the site to
-# GitHub Pages, with the last build of each earlier engine. docs/hosting.md lists the repository settings that this needs.
+# A push runs `make test`. A tag such as v0.1.0 and the weekly run use `make test-long`.
+# A tag also creates a release and deploys the site to GitHub Pages. Starting the workflow by hand on a branch only
+# deploys the site. docs/hosting.md lists the repository settings that this needs.
 name: CI
 on:
   push:
     branches: ["**"]
     tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -15,20 +19,23 @@ env:
   RUST: 1.95.0
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
-  # A release comes to its end.
-  cancel-in-progress: ${{ github.ref_type != 'tag' }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  # A run that publishes is never canceled.
+  cancel-in-progress: ${{ github.ref_type != 'tag' && github.event_name != 'workflow_dispatch' }}
 
 jobs:
   test:
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
+    if: github.ref_type == 'tag' || github.event_name != 'workflow_dispatch'
+    runs-on: ubuntu-24.04 # has Chrome, Firefox and the package webkit2gtk-driver
+    timeout-minutes: 180
+    env:
+      SUITE: ${{ (github.ref_type == 'tag' || github.event_name == 'schedule') && 'test-long' || 'test' }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: |
             ~/.cache/faultline
@@ -36,7 +43,17 @@ jobs:
             target
           key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'tools/setup.sh', 'tools/package-lock.json', 'tests/browser/package-lock.json') }}
       - run: rustup toolchain install "$RUST" --profile minimal --component clippy,rustfmt && rustup default "$RUST"
-      - run: make test
+      - if: env.SUITE == 'test-long'
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends webkit2gtk-driver xvfb xauth dbus-x11
+      - run: make "$SUITE"
+      - if: always()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-logs-${{ github.run_attempt }}
+          path: |
+            target/test-logs
+            tests/browser/out
+          retention-days: 14
 
   binaries:
     if: github.ref_type == 'tag'
@@ -53,12 +70,12 @@ jobs:
     env:
       TARGET: ${{ matrix.target }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUST" --profile minimal --target "$TARGET" && rustup default "$RUST"
       - if: contains(matrix.target, 'windows')
-        run: sudo apt-get update && sudo apt-get install --yes gcc-mingw-w64-x86-64-win32
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gcc-mingw-w64-x86-64-win32
       - run: sh tools/release-cli.sh "$TARGET" archives
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: faultline-${{ matrix.target }}
           path: archives
@@ -76,11 +93,11 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: faultline-${{ matrix.target }}
       - shell: bash
@@ -90,7 +107,12 @@ jobs:
           ./faultline grade write-echo tests/code/course/write-echo/reference.js | grep -x '1 passed'
 
   publish:
-    if: github.ref_type == 'tag'
+    # Without a status function, a job is skipped if any job before it was.
+    if: >-
+      !cancelled() && (
+        (needs.test.result == 'success' && needs.try-binaries.result == 'success') ||
+        (github.event_name == 'workflow_dispatch' && github.ref_type == 'branch')
+      )
     needs: [test, try-binaries]
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -99,28 +121,23 @@ jobs:
     concurrency:
       group: publish
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
       - run: rustup toolchain install "$RUST" --profile minimal && rustup default "$RUST"
-      - name: The tag is the version
-        run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - name: Archive
-        run: make release
-      - uses: actions/download-artifact@v4
+      - name: Check that the tag is the version, and pack the site
+        if: github.ref_type == 'tag'
+        run: |
+          grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+          make release
+      - if: github.ref_type == 'tag'
+        uses: actions/download-artifact@v8
         with:
           pattern: faultline-*
           merge-multiple: true
           path: target/release-files
-      - name: Release
-        env:
-          GH_TOKEN: ${{ github.token }}
-        run: |
-          cd target/release-files
-          sha256sum faultline-* >SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" faultline-* SHA256SUMS --title "$GITHUB_REF_NAME" --notes-file notes.md --verify-tag
-      - name: The page, which knows its address
+      - name: Build the site for its public address
         env:
           SITE: ${{ vars.SITE }}
         run: |
@@ -130,10 +147,26 @@ jobs:
           git config user.name "$GITHUB_ACTOR"
           git config user.email "$GITHUB_ACTOR@users.noreply.github.com"
           sh tools/deploy.sh dist "$GITHUB_REF_NAME"
+      # The release stays a draft until it has every file. A rerun completes a draft, and leaves a published release alone.
+      - name: Release
+        if: github.ref_type == 'tag'
+        working-directory: target/release-files
+        env:
+          GH_TOKEN: ${{ github.token }}
+          TAG: ${{ github.ref_name }}
+        run: |
+          is_draft=$(gh release view "$TAG" --json isDraft --jq .isDraft) ||
+            gh release create "$TAG" --draft --title "$TAG" --notes-file notes.md --verify-tag
+          if [ "$is_draft" != false ]; then
+            sha256sum faultline-* >SHA256SUMS
+            gh release upload "$TAG" faultline-* SHA256SUMS --clobber
+            gh release edit "$TAG" --draft=false
+          fi
 
   # A push with GITHUB_TOKEN starts no Pages build, so the branch is only the archive, and this job deploys its contents.
   # It reads the branch's latest commit, so running it late or again never rolls the site back.
   deploy:
+    if: ${{ !cancelled() && needs.publish.result == 'success' }}
     needs: publish
     runs-on: ubuntu-latest
     timeout-minutes: 20
@@ -151,16 +184,16 @@ jobs:
       # A rerun keeps the earlier attempt's artifact, and deploy-pages rejects two with the same name.
       ARTIFACT: github-pages-${{ github.run_attempt }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           ref: gh-pages
           path: site
           persist-credentials: false
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           name: ${{ env.ARTIFACT }}
           path: site
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
         with:
           artifact_name: ${{ env.ARTIFACT }}
