@@ -1,7 +1,7 @@
 //! Writes a series of display lists as one looping SVG image without a script.
 //!
 //! A message is written once and moves along its track. Any other element is written once for each interval in which it
-//! stays the same. The animations are SMIL rather than CSS, because a browser spends no time on those that are not due.
+//! stays the same. The animations are SMIL rather than CSS, because a browser does not move messages that are not due.
 //! CSS cannot stop SMIL, so the file also has a still frame. It is shown under reduced motion, in print, for a URL that
 //! ends in `#still`, and by programs that do not animate.
 
@@ -26,13 +26,16 @@ const MAX_UPDATE_RATE: u32 = 12;
 /// The precision of the length of a tail, in pixels.
 const TAIL_STEP: f32 = 4.0;
 /// About the size of a track's markup, in bytes.
-const TRACK_BYTES: usize = 200;
+const TRACK_BYTES: usize = 340;
 
 /// Distinguishes the track of a label from that of its message. No record has this ID.
 const TAG_TRACK: u64 = 1 << 63;
 const STILL_RULES: &str = "@media print,(prefers-reduced-motion:reduce){#still{display:inline!important}\
                            #motion{display:none!important}}\n\
-                           #still:target{display:inline!important}#still:target~#motion{display:none!important}\n";
+                           #still:target,[id^=still]:target~#still{display:inline!important}\
+                           [id^=still]:target~#motion{display:none!important}\n";
+/// The targets by which a URL's fragment chooses the theme.
+const THEME_TARGETS: &str = r#"<g id="light"/><g id="dark"/><g id="still-light"/><g id="still-dark"/>"#;
 
 /// The frame that stands in for the animation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,7 +114,7 @@ impl AnimatedSvg {
         let motion = (self.last_frame > 0).then(|| self.motion());
         let svg = &mut self.svg;
         svg.write_start(size, title, description);
-        let _ = writeln!(svg.output, "<style>\n{}{STILL_RULES}</style>", svg.palette.dark_rules());
+        let _ = writeln!(svg.output, "<style>\n{}{STILL_RULES}</style>{THEME_TARGETS}", svg.palette.dark_rules());
         if let Some(motion) = motion {
             let hide = "<set attributeName=\"display\" to=\"none\"/>";
             let _ = write!(svg.output, "<g id=\"still\">{hide}\n{}</g>\n{motion}", self.still);
@@ -138,9 +141,9 @@ impl AnimatedSvg {
     }
 
     fn motion(&mut self) -> String {
-        let clock = Clock { frame_rate: self.frame_rate };
+        let clock = Clock { frame_rate: self.frame_rate, last_frame: self.last_frame };
         let all_frames = 0..self.last_frame;
-        // Every other animation begins relative to the timer `t`, which restarts when it ends.
+        // Every track begins relative to the timer `t`, which restarts when it ends.
         let mut output = format!(
             "<g id=\"motion\" display=\"none\"><set attributeName=\"display\" to=\"inline\"/>\n\
              <g><set id=\"t\" attributeName=\"opacity\" to=\"1\" begin=\"0s;t.end\" dur=\"{}ms\"/></g>\n",
@@ -158,11 +161,9 @@ impl AnimatedSvg {
             let shape = self.svg.markup(|svg| svg.write_dot(&at_origin));
             let index = shapes.iter().position(|other| *other == shape).unwrap_or(shapes.len());
             shapes.extend((index == shapes.len()).then_some(shape));
-            clock.write_track(&mut output, track, Some(index), self.last_frame);
+            clock.write_track(&mut output, track, Some(index));
         }
-        shown()
-            .filter(|track| track.is_label())
-            .for_each(|track| clock.write_track(&mut output, track, None, self.last_frame));
+        shown().filter(|track| track.is_label()).for_each(|track| clock.write_track(&mut output, track, None));
         over.iter().for_each(|sequence| clock.write_sequence(&mut output, sequence, &all_frames));
         output.push_str("</g>\n<defs>\n");
         for (index, shape) in shapes.iter().enumerate() {
@@ -183,6 +184,7 @@ fn write_frame(svg: &mut SvgWriter, list: &DisplayList) {
 /// Converts frames to the times of the loop.
 struct Clock {
     frame_rate: u32,
+    last_frame: u32,
 }
 
 impl Clock {
@@ -196,21 +198,35 @@ impl Clock {
         format!("begin=\"t.begin+{begin}ms\" dur=\"{}ms\"", end - begin)
     }
 
+    /// Returns an animation that displays its parent during `frames` of every loop.
+    ///
+    /// It repeats independently of the timer `t`. WebKit can fail to undo an animation that is active when `t` restarts.
+    fn visibility(&self, frames: &Range<u32>) -> String {
+        let (begin, period) = (self.millis(frames.start), self.millis(self.last_frame));
+        let duration = self.millis(frames.end).min(period) - begin;
+        // Rounding down hides an element by the time that its successor appears.
+        let fraction = libm::floor(f64::from(duration) * 1e6 / f64::from(period)) / 1e6;
+        format!(
+            "<animate attributeName=\"display\" values=\"inline;none\" calcMode=\"discrete\" repeatCount=\"indefinite\" \
+             dur=\"{period}ms\" keyTimes=\"0;{fraction}\" begin=\"{begin}ms\"/>"
+        )
+    }
+
     /// Writes the elements of a sequence whose parent is visible during `all_frames`.
     fn write_sequence(&self, output: &mut String, sequence: &Sequence, all_frames: &Range<u32>) {
         for (frames, markup) in sequence.runs() {
             if frames == *all_frames {
                 output.push_str(&markup);
-            } else {
-                let show = format!("<set attributeName=\"display\" to=\"inline\" {}/>", self.timing(&frames));
+            } else if frames.start < self.last_frame {
+                let show = self.visibility(&frames);
                 let _ = writeln!(output, "<g display=\"none\">{show}{}</g>", markup.trim_end());
             }
         }
     }
 
     /// Writes a group that has no size until its animation replaces the transform. It rests during its last frame.
-    fn write_track(&self, output: &mut String, track: &Track, shape: Option<usize>, last_frame: u32) {
-        let frames = track.frames().start..track.frames().end.min(last_frame);
+    fn write_track(&self, output: &mut String, track: &Track, shape: Option<usize>) {
+        let frames = track.frames().start..track.frames().end.min(self.last_frame);
         let length = frames.end - frames.start;
         let mut keyframes = track.keyframes();
         let rest = keyframes.last().filter(|(frame, _)| *frame < length).map(|(_, at)| (length, *at));
@@ -220,8 +236,9 @@ impl Clock {
         let times = list(&|(frame, _)| format!("{}", f64::from(frame * 10_000 / length) / 1e4));
         let _ = write!(
             output,
-            "<g transform=\"scale(0)\"><animateTransform attributeName=\"transform\" type=\"translate\" {} \
+            "<g display=\"none\" transform=\"scale(0)\">{}<animateTransform attributeName=\"transform\" type=\"translate\" {} \
              values=\"{values}\" keyTimes=\"{times}\"/>",
+            self.visibility(&frames),
             self.timing(&frames)
         );
         if let Some(shape) = shape {
