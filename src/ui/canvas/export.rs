@@ -2,6 +2,7 @@
 //!
 //! `static/site/film.js` pulls an animation's frames one at a time, so the page stays responsive, and saves the file.
 
+use gloo::utils::document;
 use js_sys::{Array, JSON, Reflect, Uint8Array};
 use wasm_bindgen::prelude::*;
 use web_sys::HtmlCanvasElement;
@@ -36,6 +37,11 @@ extern "C" {
 
     #[wasm_bindgen(js_namespace = VideoEncoder, js_name = isConfigSupported, catch)]
     async fn encoder_support(config: JsValue) -> Result<JsValue, JsValue>;
+
+    type VideoElement;
+
+    #[wasm_bindgen(method, js_name = canPlayType)]
+    fn can_play_type(this: &VideoElement, media_type: &str);
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,8 +67,16 @@ impl AnimationFormat {
     }
 }
 
+/// Must precede any use of `VideoEncoder`, which crashes WebKitGTK 2.50 unless a media element was used first.
+fn initialize_media() {
+    if let Ok(video) = document().create_element("video") {
+        video.unchecked_into::<VideoElement>().can_play_type("video/mp4");
+    }
+}
+
 /// Returns whether the browser has an H.264 encoder. Presentation programs play no other codec in an MP4.
 pub async fn can_encode_mp4() -> bool {
+    initialize_media();
     let support = encoder_support(JSON::parse(MP4_CONFIG).unwrap_or_default()).await;
     support.and_then(|support| Reflect::get(&support, &"supported".into())).is_ok_and(|supported| supported.is_truthy())
 }
@@ -104,6 +118,9 @@ pub fn start_animation(
     language: Language,
 ) -> Result<(), String> {
     let is_gif = format == AnimationFormat::Gif;
+    if !is_gif {
+        initialize_media();
+    }
     let AnimationSpec { from, rate, size, .. } = spec;
     let animation = player.animation(spec)?;
     let frames = animation.frames();

@@ -10,6 +10,8 @@ use crate::ui::services::open_file;
 use crate::ui::session::Session;
 
 /// Closes any dialog once the file has opened.
+///
+/// The field has no `accept` list, because iOS disables files whose extension it does not know, such as `.toml`.
 pub fn open_file_field(id: &'static str, lang: Language, session: &Session, overlay: OverlayHandle) -> Html {
     let session = session.clone();
     let onchange = move |event: Event| {
@@ -28,7 +30,7 @@ pub fn open_file_field(id: &'static str, lang: Language, session: &Session, over
     html! {
         <label class="opens">
             <span>{ lang.text("Open a scenario or a recording") }</span>
-            <input {id} type="file" accept=".toml,.json,.jsonl,.edn,.log,.txt,.mmd,.mermaid,.md" {onchange} />
+            <input {id} type="file" {onchange} />
         </label>
     }
 }

@@ -17,6 +17,16 @@ const unsaved = new Map();
 
 export const hasUnsavedCode = () => [...unsaved.keys()].some((key) => key !== PROGRESS_KEY);
 
+let hasRequestedPersistence = false;
+
+/** Asks the browser not to evict the storage, as Safari may after 7 days without a visit. Firefox prompts the user. */
+function requestPersistence() {
+  if (hasRequestedPersistence) return;
+  hasRequestedPersistence = true;
+  // The API is missing without HTTPS, and rejects in a sandboxed frame.
+  navigator.storage?.persist().catch(() => {});
+}
+
 /** @param {string} key */
 function read(key) {
   try {
@@ -107,6 +117,7 @@ export class Draft {
     if (!isSameCode(this.code, this.running)) {
       this.#submitted = this.code;
       this.edit(this.code);
+      requestPersistence();
     }
     return JSON.stringify(this.code);
   }

@@ -188,6 +188,7 @@ export class Files {
       item(tr("Add files …"), () => this.#pick({ multiple: true })),
       item(tr("Open a folder …"), () => this.#pick({ webkitdirectory: true })),
       item(tr("Download"), () => download(draft.code, draft.name)),
+      element("p", {}, tr("Your code is saved only in this browser, and Safari may erase it after 7 days without a visit. Download it to keep a copy.")),
       element("hr"),
       item(tr("Reset to the starter code"), () => this.#replace(draft.starter, tr("Restored the starter code."))),
       ...versions,
