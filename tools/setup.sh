@@ -1,8 +1,9 @@
 #!/bin/sh
-# Installs the tools that are missing. The Makefile and Trunk call it; by hand:
+# Installs the tools that are missing or too old. The Makefile and Trunk call it; by hand:
 #
-#   tools/setup.sh PART...      wasm trunk bindgen wasm-opt xz js-tools build-tools browser firefox npm node hugo parallel
-#   tools/setup.sh where path   prints the folders to put first on PATH (also: where browser, firefox, npm, hugo, parallel, xz, wasm-opt)
+#   tools/setup.sh PART...      wasm trunk bindgen wasm-opt xz js-tools build-tools browser firefox webkit npm node hugo parallel
+#   tools/setup.sh where path   prints the folders to put first on PATH
+#   tools/setup.sh where TOOL   prints the path of browser, firefox, geckodriver, webkit, npm, hugo, parallel, xz or wasm-opt
 #
 # Tools go into $FAULTLINE_HOME/<name>-<version> (~/.cache/faultline by default), so a second clone reuses them and the
 # user's own tools stay untouched. The checkout only gets the symbolic link tools/node_modules. It is safe to run this
@@ -17,18 +18,30 @@ BINARYEN=121      # on both conda-forge and npm; Trunk.toml names it too
 HUGO=0.162.1      # builds the demo article of integrations/hugo
 XZ=5.8.3          # compresses the wasm of a release build, unless the system has an xz
 PARALLEL=20260922 # runs the test of sharded searches
+GECKODRIVER=0.37.1
+
+# The oldest versions that are accepted from the system. The browsers are those of docs/hosting.md.
+MIN_CHROME=123
+MIN_FIREFOX=126
+MIN_WEBKIT=2.46 # the first WebKitGTK after Safari 17.5
+MIN_GECKODRIVER=0.36
+MIN_HUGO=0.146 # introduced layouts/_shortcodes
+MIN_XZ=5.2
+MIN_PARALLEL=20161222
 
 cd "$(dirname "$0")/.."
 HOME_DIR=${FAULTLINE_HOME:-${XDG_CACHE_HOME:-$HOME/.cache}/faultline}
 LOGS=$HOME_DIR/log
 # The command and the crate must be of one version, to the last digit: they share a private format.
 BINDGEN=$(awk '$3 == "\"wasm-bindgen\"" { getline; gsub(/"/, "", $3); print $3; exit }' Cargo.lock)
+MIN_RUST=$(awk -F'"' '/^rust-version/ { print $2; exit }' Cargo.toml)
 
 trunk_dir=$HOME_DIR/trunk-$TRUNK
 bindgen_dir=$HOME_DIR/wasm-bindgen-$BINDGEN
 binaryen_dir=$HOME_DIR/binaryen-$BINARYEN
 hugo_dir=$HOME_DIR/hugo-$HUGO
 parallel_dir=$HOME_DIR/parallel-$PARALLEL
+geckodriver_dir=$HOME_DIR/geckodriver-$GECKODRIVER
 xz_dir=$HOME_DIR/xz-$XZ
 npm_dir=$HOME_DIR/browser-tests-$(cksum <tests/browser/package-lock.json | cut -d' ' -f1)
 js_tools_dir=$HOME_DIR/js-tools-$(cksum <tools/package-lock.json | cut -d' ' -f1)
@@ -39,6 +52,25 @@ say() { printf 'setup: %s\n' "$*"; }
 die() { printf 'setup: %s\n' "$*" >&2; exit 1; }
 have() { command -v "$1" >/dev/null 2>&1; }
 now() { date +%s; }
+
+# at_least VERSION: succeeds if the first number in the first line of input is that version or a later one.
+at_least() {
+    awk -v min="$1" 'NR == 1 && match($0, /[0-9]+(\.[0-9]+)*/) {
+        split(substr($0, RSTART, RLENGTH), found, ".")
+        count = split(min, wanted, ".")
+        for (i = 1; i < count && found[i] + 0 == wanted[i] + 0; i++) continue
+        ok = found[i] + 0 >= wanted[i] + 0
+    } END { exit !ok }'
+}
+
+# find_program VERSION ARGUMENT PROGRAM...: prints the first program that reports at least that version for ARGUMENT.
+find_program() {
+    min=$1; argument=$2; shift 2
+    for program; do
+        "$program" "$argument" 2>/dev/null </dev/null | at_least "$min" && command -v "$program" && return
+    done
+    return 1
+}
 
 # run NAME COMMAND...: quiet when it works, its last words when it does not.
 run() {
@@ -74,6 +106,15 @@ conda_install() {
         have "$conda" && run "$1" "$conda" create --yes --prefix "$3" --override-channels --channel conda-forge "$1=$2" 2>/dev/null && return
     done
     return 1
+}
+
+# apt_install PACKAGE...: needs root. Recommended packages include fonts, which would change the accepted screenshots.
+apt_install() {
+    [ "$(id -u)" = 0 ] && have apt-get || return
+    t=$(now)
+    run apt-update apt-get update &&
+        run "$1" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@" &&
+        say "$*: installed by apt-get ($(($(now) - t)) s)"
 }
 
 part_wasm() {
@@ -156,39 +197,42 @@ link_tool() { [ -x "$2/$1" ] || { mkdir -p "$2" && ln -sf "$(command -v "$1")" "
 
 # The headless shell comes first: the browser tests take half as long in it as in the full browser.
 find_browser() {
-    for c in "${CHROME:-}" chromium-headless-shell chrome-headless-shell chromium chromium-browser google-chrome google-chrome-stable chrome microsoft-edge \
+    find_program $MIN_CHROME --version "${CHROME:-}" chromium-headless-shell chrome-headless-shell chromium chromium-browser \
+        google-chrome google-chrome-stable chrome microsoft-edge \
         '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome' \
-        '/Applications/Chromium.app/Contents/MacOS/Chromium'; do
-        if [ -n "$c" ] && command -v "$c" 2>/dev/null; then return; fi
-    done
-    return 1
+        '/Applications/Chromium.app/Contents/MacOS/Chromium'
 }
 part_browser() {
     find_browser >/dev/null && return
-    t=$(now)
-    if [ "$(id -u)" = 0 ] && have apt-get; then
-        export DEBIAN_FRONTEND=noninteractive
-        run apt-update apt-get update
-        run chromium apt-get install -y --no-install-recommends chromium-headless-shell ||
-            run chromium apt-get install -y --no-install-recommends chromium
-        say "chromium: installed by apt-get ($(($(now) - t)) s)"
-    elif have apt-get; then
-        die 'the browser tests need Chromium or Chrome: «sudo apt-get install chromium», or CHROME=/path/to/it'
-    else
-        die 'the browser tests need Chromium or Chrome: install one (mac: «brew install --cask chromium»), or CHROME=/path/to/it'
-    fi
+    { apt_install chromium-headless-shell || apt_install chromium; } && find_browser >/dev/null && return
+    die "the browser tests need Chromium or Chrome $MIN_CHROME or newer: install it (sudo apt-get install --no-install-recommends chromium, or brew install --cask chromium), or set CHROME=/path/to/it"
 }
 
-# Nothing but `make firefox` asks for it.
-find_firefox() { command -v "${FIREFOX:-firefox-esr}" || command -v firefox; }
+find_firefox() { find_program $MIN_FIREFOX --version "${FIREFOX:-}" firefox-esr firefox /Applications/Firefox.app/Contents/MacOS/firefox; }
+find_geckodriver() { find_program $MIN_GECKODRIVER --version "$geckodriver_dir/bin/geckodriver" geckodriver; }
 part_firefox() {
-    find_firefox >/dev/null && return
-    [ "$(id -u)" = 0 ] && have apt-get || die 'this needs Firefox: install it, or FIREFOX=/path/to/it'
-    t=$(now)
-    export DEBIAN_FRONTEND=noninteractive
-    run apt-update apt-get update
-    run firefox apt-get install -y --no-install-recommends firefox-esr
-    say "firefox-esr: installed by apt-get ($(($(now) - t)) s)"
+    find_firefox >/dev/null || { apt_install firefox-esr && find_firefox >/dev/null; } ||
+        die "this needs Firefox $MIN_FIREFOX or newer: install it, or set FIREFOX=/path/to/it"
+    find_geckodriver >/dev/null && return
+    conda_install geckodriver $GECKODRIVER "$geckodriver_dir" || cargo_install geckodriver $GECKODRIVER "$geckodriver_dir"
+    say "geckodriver $GECKODRIVER: installed"
+}
+
+# The driver cannot print its version, but the browser that it starts can.
+find_webkit() {
+    have xvfb-run && have xauth && have dbus-run-session || return
+    for browser in /usr/lib/*/webkit*gtk-*/MiniBrowser /usr/lib*/webkit*gtk-*/MiniBrowser; do
+        [ -x "$browser" ] || continue
+        xvfb-run --auto-servernum "$browser" --version 2>/dev/null | grep '^WebKitGTK' | at_least $MIN_WEBKIT &&
+            command -v WebKitWebDriver && return
+    done
+    return 1
+}
+part_webkit() {
+    find_webkit >/dev/null && return
+    set -- webkit2gtk-driver xvfb xauth dbus-x11
+    apt_install "$@" && find_webkit >/dev/null && return
+    die "this needs Linux with WebKitGTK $MIN_WEBKIT or newer: sudo apt-get install --no-install-recommends $*"
 }
 
 # npm_install FOLDER DIR: installs the packages that FOLDER locks into DIR. DIR appears atomically, because the steps of
@@ -215,31 +259,26 @@ part_js_tools() {
 }
 
 # Only one test needs it, which says so where it cannot be had.
-find_hugo() { command -v "$hugo_dir/bin/hugo" || command -v hugo; }
+find_hugo() { find_program $MIN_HUGO version "$hugo_dir/bin/hugo" hugo; }
 part_hugo() {
     find_hugo >/dev/null && return
     t=$(now)
     if conda_install hugo $HUGO "$hugo_dir"; then
         say "hugo $HUGO: downloaded ($(($(now) - t)) s)"
     else
-        say 'hugo: left out, since it comes from conda-forge; install it, or the test of the Hugo shortcode is skipped'
+        say "hugo: not installed, because it comes from conda-forge; without $MIN_HUGO or newer, the test of the shortcode is skipped"
     fi
 }
 
-# GNU parallel, for the test of sharded searches. moreutils has another program of the same name.
-find_xz() { command -v xz || command -v "$xz_dir/bin/xz"; }
+find_xz() { find_program $MIN_XZ --version xz "$xz_dir/bin/xz"; }
 part_xz() {
     find_xz >/dev/null && return
-    conda_install xz $XZ "$xz_dir" || die 'xz is missing: install xz-utils (Debian, Ubuntu) or xz (Homebrew, Fedora)'
+    conda_install xz $XZ "$xz_dir" || die "this needs xz $MIN_XZ or newer: install xz-utils (Debian, Ubuntu) or xz (Homebrew, Fedora)"
     say "xz $XZ: downloaded"
 }
 
-find_parallel() {
-    for program in "$parallel_dir/bin/parallel" "$(command -v parallel)"; do
-        "$program" --version 2>/dev/null </dev/null | grep -q '^GNU parallel' && echo "$program" && return
-    done
-    return 1
-}
+# GNU parallel, for the test of sharded searches. The program of the same name in moreutils prints no version.
+find_parallel() { find_program $MIN_PARALLEL --version "$parallel_dir/bin/parallel" parallel; }
 part_parallel() {
     find_parallel >/dev/null && return
     t=$(now)
@@ -255,21 +294,24 @@ if [ "${1:-}" = where ]; then
     path) echo "$trunk_dir/bin:$bindgen_dir/bin:$binaryen_dir/bin" ;;
     browser) find_browser ;;
     firefox) find_firefox ;;
+    geckodriver) find_geckodriver ;;
+    webkit) find_webkit ;;
     npm) echo "$npm_dir" ;;
     hugo) find_hugo || true ;;
     parallel) find_parallel || true ;;
     xz) find_xz ;;
     wasm-opt) command -v wasm-opt ;;
-    *) die 'where path | browser | firefox | npm | hugo | parallel | xz | wasm-opt' ;;
+    *) die 'where path | browser | firefox | geckodriver | webkit | npm | hugo | parallel | xz | wasm-opt' ;;
     esac
     exit
 fi
 
 have cargo || die 'Rust is missing: install it from https://rustup.rs'
+rustc --version | at_least "$MIN_RUST" || die "this needs Rust $MIN_RUST or newer: run rustup update"
 [ -n "$BINDGEN" ] || die 'Cargo.lock names no wasm-bindgen'
 for part; do
     case $part in
-    wasm | bindgen | browser | firefox | npm | trunk | hugo | parallel | xz) "part_$part" ;;
+    wasm | bindgen | browser | firefox | webkit | npm | trunk | hugo | parallel | xz) "part_$part" ;;
     node) need_node 'this' ;;
     wasm-opt) part_wasm_opt ;;
     js-tools) part_js_tools ;;
