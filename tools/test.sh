@@ -86,5 +86,13 @@ set +f
 step 'browser tests' node --test --test-concurrency=2 --test-reporter=spec tests/browser/*.test.mjs
 wait
 cat "$logs/lints.out"
+if [ -n "${FAULTLINE_LONG:-}" ]; then
+    step 'Firefox tests' make --no-print-directory firefox
+    if [ "$(uname)" = Linux ]; then
+        step 'WebKit tests' make --no-print-directory webkit
+    else
+        echo 'Skipping the WebKit tests, which need Linux.'
+    fi
+fi
 
 node tools/test-summary.mjs "$logs" $(($(date +%s) - started))
