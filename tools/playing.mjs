@@ -53,7 +53,7 @@ const waited = (performance.now() - killedAt) / 1000;
 console.log(`\nThe first remedy for 7 groups took ${waited.toFixed(1)} s, in which ${((await clock(page)) - simulated).toFixed(1)} s played.`);
 await page.context().close();
 
-const parts = "server~bigger-machine server~bigger-machine server~balancer server~replica database~cache database~queue database~replica balancer~replica cache~replica queue~replica server~zone";
+const parts = "server~bigger-machine server~bigger-machine server~balancer server~replica database~cache database~queue database~replica balancer~replica cache~replica queue~replica server~zone worker~replica worker~replica";
 const actions = parts.split(" ").map((part) => `set~${part.replace("~", "~add~")}~1s.`).join("");
 for (const goal of [6, 7]) {
   const { page: grown } = await visit(browser, `${host.url}/#1~grow.${actions}set~users~goal~${goal}~2s.at~3s.play.view~playground.end`, { width: 1440, height: 900 });
@@ -61,7 +61,7 @@ for (const goal of [6, 7]) {
   const addedAt = performance.now();
   /** @type {number} */
   const delay = await grown.getByRole("button", { name: "One more server" }).evaluate(timeClick);
-  const verdict = grown.getByText("with 26 machines").waitFor().then(() => (performance.now() - addedAt) / 1000);
+  const verdict = grown.getByText("at a cost of 28").waitFor().then(() => (performance.now() - addedAt) / 1000);
   /** @type {number[]} */
   const intervals = await grown.evaluate(frameIntervals, FRAMES);
   const rate = (1000 * FRAMES) / intervals.reduce((sum, interval) => sum + interval);

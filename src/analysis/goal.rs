@@ -4,6 +4,7 @@
 
 use std::rc::Rc;
 
+use crate::common::panels::JOBS_FAILED;
 use crate::model::state::probe;
 use crate::scenario::redesign::Redesign;
 use crate::scenario::{Document, Goal, Outage, Run, SimAction};
@@ -24,6 +25,8 @@ pub(crate) enum Shortfall {
     Answers(f64),
     /// So many jobs still waited.
     Backlog(usize),
+    /// Jobs still failed, so confirmed writes were not stored.
+    FailingJobs,
     SingleZone,
 }
 
@@ -130,7 +133,7 @@ impl GoalTest {
         run.ledger.keep_details(true);
         let mut incident = vec![Redesign::Goal(self.goal).at(&self.design.groups.first()?.name)];
         incident.extend(self.victim().map(|node| SimAction::Kill { node, disk: false }));
-        Some(Attempt { run, incident, stop: WARM_UP, ended: 0, in_time: 0, measured: 0 })
+        Some(Attempt { run, incident, stop: WARM_UP, ended: 0, in_time: 0, measured: 0, failed_jobs: 0 })
     }
 }
 
@@ -143,6 +146,8 @@ struct Attempt {
     ended: u64,
     in_time: usize,
     measured: usize,
+    /// The jobs that had failed by the previous stop.
+    failed_jobs: u64,
 }
 
 impl Attempt {
@@ -174,10 +179,13 @@ impl Attempt {
                     .filter(|(_, entry)| window.contains(&entry.started) && !ledger.is_optional(entry))
                     .count();
             }
-            if self.stop == LAST_END || self.stop >= END && !matches!(self.shortfall(), Some(Shortfall::Backlog(_))) {
+            if self.stop == LAST_END
+                || self.stop >= END && !matches!(self.shortfall(), Some(Shortfall::Backlog(_) | Shortfall::FailingJobs))
+            {
                 return true;
             }
             self.stop += 1;
+            self.failed_jobs = self.run.metrics.count(JOBS_FAILED);
         }
         false
     }
@@ -186,6 +194,9 @@ impl Attempt {
         let share = self.in_time as f64 / self.measured.max(1) as f64;
         if share < 1.0 - BUDGET {
             return Some(Shortfall::Answers(share));
+        }
+        if self.run.metrics.count(JOBS_FAILED) > self.failed_jobs {
+            return Some(Shortfall::FailingJobs);
         }
         let backlog: usize = self.run.world.nodes().map(|(_, node)| probe(node).backlog).sum();
         (backlog as u64 > BURST_JOBS).then_some(Shortfall::Backlog(backlog))

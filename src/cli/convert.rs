@@ -27,7 +27,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let mut input = input::resolve(&args.input, &RecordingOptions::default())?;
     input.apply_settings(None, &[])?;
     print_errors(&input.warnings.iter().map(|warning| format!("warning: {warning}")).collect::<Vec<_>>());
-    let document = input.moment.document;
+    let document = input::grown_design(&input.moment)?.map_or(input.moment.document, Into::into);
     let default = if super::destination::extension(&args.input) == "toml" { Format::Json } else { Format::Toml };
     match args.to.unwrap_or(default) {
         Format::Json => out.json(&super::output::to_json(&*document))?,

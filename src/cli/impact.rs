@@ -23,7 +23,9 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         let input = &args.scenario.input;
         return Err(CliError::new(format!("{input}: expected an architecture, but none of its links has a call")));
     }
-    let mut study = LossStudy::new(&moment.document.with_settings(&moment.settings)?, moment.seed)?;
+    let written = moment.document.with_settings(&moment.settings)?;
+    let design = super::input::grown_design(&moment)?.unwrap_or(written);
+    let mut study = LossStudy::new(&design, moment.seed)?;
     while !study.advance(u64::MAX)? {}
     print_errors(&loss_warning(&study).map(|warning| format!("warning: {warning}")));
     let exit = if study.halted.is_some() { Exit::Violated } else { Exit::Success };

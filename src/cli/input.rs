@@ -15,7 +15,7 @@ use crate::scenario::{
     Document, FaultPlan, Problem, ProblemKind, RecordingOptions, Tree, all_builtins, builtin, schema, search_builtins,
 };
 use crate::sim::{Micros, SortedMap, Time, Value, nearest_hint};
-use crate::timeline::{Cursor, Moment};
+use crate::timeline::{Cursor, Moment, Timeline};
 
 use super::destination::extension;
 use super::output::{CliError, print_errors};
@@ -187,6 +187,19 @@ fn initial_moment(document: Document) -> Moment {
         acts: Vec::new(),
         cursor: Cursor::default(),
     }
+}
+
+/// Returns the design that a link has grown, with its settings, or `None` if it changes no part.
+pub fn grown_design(moment: &Moment) -> Result<Option<Document>, CliError> {
+    if moment.acts.iter().all(|timed| timed.act.redesign().is_none()) {
+        return Ok(None);
+    }
+    let mut timeline = Timeline::at_moment(moment.document.clone(), moment)?;
+    // A handwritten link may have no cursor.
+    if let Some(last) = moment.acts.last().filter(|last| last.at >= timeline.now()) {
+        timeline.seek(Cursor { at: last.at + Micros(1), steps: None });
+    }
+    Ok(timeline.run().grown_document())
 }
 
 /// Returns whether `text` names an existing file, pipe or device, or is `-`.

@@ -19,14 +19,14 @@ for (const [device, options, use] of [
     const page = await stage.open(t, "", options);
     await button(page, "Build your own").click();
     await use(button(page, "Start the goal"));
-    await page.getByText("and 99% must").waitFor();
+    await page.getByText("(goal: 99%)").waitFor();
     await use(button(page, "Add a part at server"));
     await page.locator(".direct-actions.parts button:focus").waitFor();
     assert.deepEqual([...(await sticksOut(page)), ...(await wrong(page))], []);
     await use(button(page, "Balancer and another server"));
-    await page.getByText("passed its test runs, with 4 machines").waitFor();
+    await page.getByText("at a cost of 4 small machines").waitFor();
     await use(button(page, "Undo"));
-    await page.getByText("You have 2 machines").waitFor();
+    await page.getByText("Cost: 2 small machines").waitFor();
   });
 }
 

@@ -257,7 +257,7 @@ fn describe_mechanism(mechanism: &Mechanism, count: u64, effect: &Effect, acted:
         Mechanism::WouldHaveSent => tr!("It would have started {requests}."),
         Mechanism::Load { group, shares } => {
             let [own, other] = shares.map(|share| format_percent(share as f32));
-            tr!("That keeps {} {own} busy instead of {other}.", world.group_name(*group))
+            tr!("After your action, {} was on average {own} busy instead of {other}.", world.group_name(*group))
         }
         Mechanism::Dropped => tr!("Cut links have dropped {}.", counted(count, ["message", "messages"])),
     }

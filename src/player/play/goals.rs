@@ -60,7 +60,7 @@ pub fn current_goal(player: &Player) -> Option<GoalModel> {
     let start = |index| Action::Act(Redesign::Goal(index).at(first_group));
     let mut model = GoalModel {
         title: tr!("Goal {} of {}: {}", index + 1, goals.len(), translated(&goal.text)),
-        status: tr!("You have {}.", machines(run.machines())),
+        status: tr!("Cost: {}.", machines(run.machines())),
         is_met: false,
         lesson: goal.lesson.clone(),
         buttons: Vec::new(),
@@ -76,11 +76,15 @@ pub fn current_goal(player: &Player) -> Option<GoalModel> {
         None => model.status = tr!("Testing your design…"),
         Some(GoalVerdict::Met) if index + 1 == goals.len() => {
             model.is_met = true;
-            model.status = tr!("You met the last goal with {}. Can you do with fewer?", machines(test.machines(run)));
+            model.status =
+                tr!("You met the last goal, at a cost of {}. Can you meet it for less?", machines(test.machines(run)));
         }
         Some(GoalVerdict::Met) => {
             model.is_met = true;
-            model.status = tr!("Your design passed its test runs, with {}.", machines(test.machines(run)));
+            model.status = tr!("Passed in new test runs, at a cost of {}.", machines(test.machines(run)));
+            if crate::player::health(player).figures.iter().any(|figure| figure.is_bad) {
+                model.status = format!("{} {}", model.status, tr!("This run has yet to recover."));
+            }
             model.buttons.push(("Next goal", start(index + 1)));
         }
         Some(GoalVerdict::Missed(shortfall, victim)) => {
@@ -97,7 +101,7 @@ pub fn current_goal(player: &Player) -> Option<GoalModel> {
 }
 
 fn machines(count: u32) -> String {
-    tr!("{count} machines")
+    tr!("{count} small machines")
 }
 
 /// Returns the live node in the place of a test run's node. Their numbers differ once a node has been replaced.
@@ -112,13 +116,14 @@ fn namesake(victim: &str, goal: &Goal, run: &Run) -> String {
 fn describe_miss(shortfall: &Shortfall, victim: Option<&str>, goal: &Goal, run: &Run) -> String {
     let clause = match shortfall {
         Shortfall::Answers(share) => {
-            tr!("{}% succeed within {}, and 99% must", (100.0 * share) as u32, format_duration(goal.within))
+            tr!("{}% succeed within {} (goal: 99%)", (100.0 * share) as u32, format_duration(goal.within))
         }
         Shortfall::Backlog(jobs) => tr!("the workers stay {jobs} jobs behind"),
+        Shortfall::FailingJobs => tr!("the workers keep failing their jobs"),
         Shortfall::SingleZone => return sentence(&tr!("all machines are in one zone")),
     };
     match victim {
         Some(name) => tr!("In a test without {}, {clause}.", run.structure().display_name(name)),
-        None => tr!("In a test, {clause}."),
+        None => tr!("In a longer test run, {clause}."),
     }
 }

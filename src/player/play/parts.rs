@@ -156,7 +156,7 @@ fn addition_words(part: Part, name: &str) -> (String, String) {
     match part {
         Part::BiggerMachine => (tr!("Bigger machines"), tr!("Twice the cores, at twice the cost")),
         Part::Balancer => (tr!("Balancer and another server"), tr!("Spreads the requests")),
-        Part::Replica => (tr!("One more {name}"), tr!("Shares the work")),
+        Part::Replica => (tr!("One more {name}"), tr!("Shares the work, and is a spare")),
         Part::Cache => (tr!("Cache"), tr!("Answers repeated reads")),
         Part::Queue => (tr!("Queue with workers"), tr!("Takes writes now, stores them later")),
         Part::Limiter => (tr!("Rate limiter"), tr!("Rejects a sudden excess")),
@@ -196,7 +196,7 @@ pub(super) fn describe(timeline: &Timeline, action: &SimAction) -> Option<Accoun
             ),
             tr!("A short timeout notices a lost call sooner, but also gives up on slow ones."),
         ),
-        Redesign::Goal(index) => (tr!("You started goal {}.", index + 1), tr!("{}", design.goals().get(index)?.why)),
+        Redesign::Goal(index) => (tr!("Goal {} has started.", index + 1), tr!("{}", design.goals().get(index)?.why)),
     };
     Some(Account { gesture, why })
 }
@@ -205,7 +205,8 @@ fn added(part: Part, name: &str) -> String {
     match part {
         Part::BiggerMachine => tr!("You doubled the cores of {name}."),
         Part::Zone => tr!("You added {}.", part.noun()),
-        Part::Replica | Part::Autoscaler => tr!("You gave {name} {}.", part.noun()),
+        Part::Replica => tr!("You added one more {name}."),
+        Part::Autoscaler => tr!("You gave {name} {}.", part.noun()),
         _ => tr!("You put {} in front of {name}.", part.noun()),
     }
 }
@@ -221,7 +222,9 @@ fn trade_off(part: Part, group: &str, design: &Document) -> String {
         Part::Replica if is_database(group, design) => {
             tr!("It shares the reads, which can be stale. Every write still needs the primary.")
         }
-        Part::Replica => tr!("It takes its share once it has booted, for the price of one more machine."),
+        Part::Replica => {
+            tr!("Once booted, it takes its share and can cover for a crash. It costs as much as each of the others.")
+        }
         Part::Cache => {
             tr!("It starts empty. A hit saves a call, a miss takes longer, and losing it brings the whole load back.")
         }
@@ -234,6 +237,8 @@ fn trade_off(part: Part, group: &str, design: &Document) -> String {
         Part::Autoscaler => {
             tr!("It follows the load, but only after it has measured a rise and new machines have booted.")
         }
-        Part::Zone => tr!("Half of each group moves there. Either half must be able to carry the whole load."),
+        Part::Zone => tr!(
+            "New machines there replace half of each group. You survive losing a zone only if either half can carry the whole load."
+        ),
     }
 }

@@ -174,7 +174,11 @@ impl Draft<'_> {
         // A job takes a round trip to the queue, and one to the group.
         let job_time = self.hops(4) + self.machine().service.median();
         let patience = self.hops(JOB_TIMEOUT) + if timeout == Micros::ZERO { Micros::secs(8) } else { timeout };
-        let count = (HEADROOM * self.demand().writes * job_time.0 as f64 / 1e6).ceil() as u32;
+        // More workers than the group can serve would only pass a burst on.
+        let writers = if self.role(self.name) == Database { 1 } else { self.group().count };
+        let capacity =
+            f64::from(writers * self.machine().cores) * 1e6 / self.machine().service.median().0.max(1) as f64;
+        let count = ((HEADROOM * self.demand().writes).min(capacity) * job_time.0 as f64 / 1e6).round() as u32;
         let queue = self.new_group("queue", &[("visibility", Micros(2 * patience.0).to_value())]);
         queue.cores = Some(16);
         let queue = queue.name.clone();

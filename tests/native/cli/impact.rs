@@ -64,3 +64,10 @@ fn a_service_that_runs_out_of_threads_is_named() {
 fn it_needs_an_architecture() {
     faultline(&["impact", "raft"]).expect(2, &["raft: expected an architecture"]);
 }
+
+#[test]
+fn a_link_counts_with_the_parts_that_it_adds() {
+    let link = "1~grow.set~server~add~balancer~2s.end";
+    faultline(&["impact", link]).expect(0, &["\nbalancer "]);
+    faultline(&["convert", link, "--to", "mermaid"]).expect(0, &["balancer"]);
+}

@@ -76,7 +76,7 @@ pub fn DirectActions() -> Html {
     html! {
         <>
             for button in buttons {
-                <span key={button.label.clone()} class="opening part" ~style={position_style(button.at)}>
+                <span key={button.label.clone()} class="opening add-part" ~style={position_style(button.at)}>
                     <Button label={button.label.clone()} title={button.label.clone()} onclick={open(button.action)} />
                 </span>
             }

@@ -23,7 +23,7 @@ const PATHS: [[&str; 7]; 2] = [
         "database add queue",
         "balancer server.retries 2",
         "server add replica, balancer add replica, database add replica, cache add replica, queue add replica",
-        "server add zone, server add replica",
+        "server add zone, server add replica, worker add replica, worker add replica",
     ],
     [
         "server add balancer",
@@ -149,4 +149,24 @@ fn an_embed_keeps_the_goal() {
     let address = faultline::player::embedding::EmbedOptions::new(&player).address("");
     let embed = open(address.split_once('#').unwrap().1);
     assert!(current_goal(&embed).unwrap().is_met);
+}
+
+#[test]
+fn a_queue_and_caches_do_not_replace_a_second_database() {
+    let mut player = start(3);
+    change(&mut player, &PATHS[0][..6].join(", ").replace("database add replica, ", ""));
+    change(&mut player, &["worker add replica"; 28].join(", "));
+    change(&mut player, "users goal 6");
+    let goal = current_goal(&player).unwrap();
+    assert!(!goal.is_met && goal.status.contains("without database-1"), "{}", goal.status);
+}
+
+#[test]
+fn a_queue_added_in_a_burst_has_no_more_workers_than_the_database_can_serve() {
+    let mut player = start(3);
+    change(&mut player, &PATHS[0][..3].join(", "));
+    change(&mut player, "users goal 4, database add queue");
+    let world = &player.timeline().run().world;
+    assert!(world.find("worker-6").is_some() && world.find("worker-7").is_none());
+    assert!(current_goal(&player).unwrap().is_met, "{:?}", current_goal(&player));
 }
