@@ -10,6 +10,7 @@ mod encoding;
 mod estimate;
 mod limits;
 mod packed;
+mod presets;
 mod qr;
 mod readable;
 mod view_state;
@@ -36,7 +37,7 @@ pub(crate) use view_state::{FOLLOW_VIEW, GUIDED_VIEW, LESSON_VIEW, PLAY_VIEW, PL
 pub use crate::compat::link::*;
 
 /// The checksum of zip and PNG.
-const CRC32: crc::Crc<u32, crc::NoTable> = crc::Crc::<u32, crc::NoTable>::new(&crc::CRC_32_ISO_HDLC);
+pub(crate) const CRC32: crc::Crc<u32, crc::NoTable> = crc::Crc::<u32, crc::NoTable>::new(&crc::CRC_32_ISO_HDLC);
 
 /// The version of the link format and schema. Every link begins with it.
 pub const VERSION: u32 = 1;
@@ -214,6 +215,8 @@ schema! {
         between: Option<(String, String)> [silent],
         /// The selected message.
         message: Option<u64> [silent],
+        /// Whether the settings of the lesson step or the playground precede `with`.
+        preset: bool [silent],
         /// The views open beside the canvas.
         views: Vec<String> [silent],
         /// The current lesson step.
@@ -313,11 +316,12 @@ pub fn write_with(moment: &Moment, view_state: &ViewState, catalog: &dyn Scenari
                 if is_unambiguous && is_initial_state(moment, view_state) && is_current() {
                     format!("{VERSION}.{}", document.name)
                 } else {
-                    let text = with_checksum(readable::write(&document.name, &build_payload(moment, view_state)));
+                    let payload = presets::abbreviate(build_payload(moment, view_state), document);
+                    let text = with_checksum(readable::write(&document.name, &payload));
                     let branch_actions: usize = view_state.courses.iter().map(|branch| 1 + branch.acts.len()).sum();
                     let lists = [
                         moment.acts.len(),
-                        moment.settings.len(),
+                        payload.with.len(),
                         view_state.moved.len(),
                         view_state.bookmarks.len(),
                         branch_actions,
@@ -327,11 +331,7 @@ pub fn write_with(moment: &Moment, view_state: &ViewState, catalog: &dyn Scenari
                     let same_scenario = view_state.pinned.as_ref().is_none_or(|pinned| pinned.document == *document);
                     let is_small = same_scenario && lists.iter().sum::<usize>() <= MAX_READABLE_ITEMS;
                     let is_readable = is_small && text.len() <= SHORT_LINK_CHARS && readable::can_encode(actions);
-                    if is_readable {
-                        text
-                    } else {
-                        with_checksum(packed::write(&document.name, &build_payload(moment, view_state)))
-                    }
+                    if is_readable { text } else { with_checksum(packed::write(&document.name, &payload)) }
                 }
             }
             None => {
@@ -375,6 +375,7 @@ fn build_payload(moment: &Moment, view_state: &ViewState) -> Payload {
         document: None,
         seed: (moment.seed != document.seed).then_some(moment.seed),
         with: moment.settings.clone(),
+        preset: false,
         acts: moment.acts.clone(),
         cursor: (moment.cursor != Cursor::default()).then_some(moment.cursor),
         digest: view_state.digest,
@@ -513,7 +514,7 @@ fn resolve(name: &str, payload: Payload, catalog: &dyn ScenarioCatalog) -> Resul
         }
         None => false,
     };
-    let document = match payload.document {
+    let document = match payload.document.clone() {
         Some(document) => document,
         None => {
             let found = payload.revision.map_or_else(|| catalog.find(name), |named| catalog.find_revision(name, named));
@@ -522,14 +523,7 @@ fn resolve(name: &str, payload: Payload, catalog: &dyn ScenarioCatalog) -> Resul
     };
     let same_revision = is_embedded || payload.revision.is_none_or(|revision| revision == document.revision);
     let version_notes = version_notes(payload.engine, payload.revision.filter(|_| !same_revision), &document);
-    let mut settings = payload.with;
-    // The app writes a playground's settings out, so its links outlive changes to the playground.
-    if let Some(playground) = &document.playground
-        && settings.is_empty()
-        && payload.views.iter().any(|view| view == PLAYGROUND_VIEW)
-    {
-        settings.extend(playground.settings.clone());
-    }
+    let mut settings = presets::expand(&payload, &document);
     if !same_revision {
         // A parameter may no longer exist in this revision. The rest of the link is still usable.
         let mut ignored = Vec::new();

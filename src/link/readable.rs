@@ -29,6 +29,7 @@ const SYNTAX: &[(&str, &str)] = &[
     ("chart", "chart~SERIES"),
     ("compare", "compare, followed by the parameters and actions of run A"),
     ("step", "step~NUMBER, starting at 1"),
+    ("preset", "preset"),
     ("play", "play"),
     ("still", "paused"),
     ("layout", "layout~WORD, where WORD is a scenario layout"),
@@ -247,6 +248,9 @@ pub(super) fn write(name: &str, payload: &Payload) -> String {
     }
     if let Some(seed) = payload.seed {
         push_word(&["seed", &format!("{seed:x}")]);
+    }
+    if payload.preset {
+        push_word(&["preset"]);
     }
     for (name, to) in &payload.with {
         push_word(&["with", &encode_text(name), &encode_value(to)]);
@@ -477,6 +481,7 @@ fn read_word(word: &str, payload: &mut Payload) -> Option<()> {
             &mut payload.step,
             parse_integer(step).and_then(|step| u32::try_from(step).ok()).filter(|step| *step > 0),
         ),
+        ["preset"] => (!std::mem::replace(&mut payload.preset, true)).then_some(()),
         ["play"] => set_once(&mut payload.playing, Some(true)),
         ["still"] => set_once(&mut payload.playing, Some(false)),
         ["layout", layout] => {

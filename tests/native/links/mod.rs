@@ -4,4 +4,5 @@ mod display_names;
 mod format;
 mod fuzz;
 mod older_engines;
+mod presets;
 mod sharing;
