@@ -35,6 +35,11 @@ impl Document {
         }
         let mut warnings = Vec::new();
         for (index, group) in self.groups.iter().enumerate() {
+            // A part of the design that has no nodes at all is kept for a playground or a step, whose settings connect it.
+            let is_empty = |site: Site| self.groups.get(site.group as usize).is_some_and(|group| group.count == 0);
+            if group.count == 0 && site(index).neighbors().next().is_some() && site(index).neighbors().all(is_empty) {
+                continue;
+            }
             warnings
                 .extend(find_kind(&group.kind).into_iter().flat_map(|kind| group_warnings(group, kind, site(index))));
         }
