@@ -12,12 +12,13 @@ export PATH := $(shell $(SETUP) where path):$(PATH)
 # Without a terminal, Cargo would print a line per crate.
 export CARGO_TERM_QUIET ?= $(shell [ -t 2 ] && echo false || echo true)
 
-.PHONY: help serve page build release test test-long check check-js check-api accept-api firefox fuzz bench seeks painting comparing analysis playing coding guided loading embeds \
+.PHONY: help serve serve-release page build release test test-long check check-js check-api accept-api firefox webkit fuzz bench seeks painting comparing analysis playing coding guided loading embeds \
 	peers validation protocols shot animation words screens heap bundle clean
 
 help:
 	@echo 'Build'
 	@echo '  make serve       serve a development build and rebuild it when a file changes (PORT=8080)'
+	@echo '  make serve-release  serve the release bundle at the same address, for the downloads of Share'
 	@echo '  make page        write a development build to $(PAGE)'
 	@echo '  make build       write the release bundle to dist/ and print its download size'
 	@echo '  make release     pack that bundle into target/release-files/, with a checksum'
@@ -25,10 +26,10 @@ help:
 	@echo
 	@echo 'Test (`cargo test` alone needs only stable Rust)'
 	@echo '  make test        run the checks and the native, wasm and browser tests'
-	@echo '  make test-long   run the long sweeps'
+	@echo '  make test-long   also run the long sweeps, and the Firefox and WebKit tests'
 	@echo '  make check       run rustfmt, Clippy, ESLint and tsc (check-js), and compare the public items with the released ones (check-api)'
 	@echo '  make accept-api  add the new public items to tests/public-api.txt'
-	@echo '  make firefox     check that links replay identically in Firefox'
+	@echo '  make firefox     run a short test in Firefox (make webkit: in WebKitGTK, on Linux)'
 	@echo '  make fuzz        fuzz links and scenario documents (FUZZ=10000000)'
 	@echo '  make screens     accept the current screenshots; review tests/browser/accepted afterward'
 	@echo "  make shot        take a screenshot (URL='#1.raft' OUT=shot.png W=1280 H=800 THEME=dark DO='await page...')"
@@ -55,6 +56,9 @@ build:
 	@$(SETUP) trunk
 	trunk build --release
 	@sh tools/size.sh dist $(MAX_DOWNLOAD)
+
+serve-release: build
+	@node tools/serve-release.mjs dist $(PORT)
 
 release: build
 	@sh tools/release.sh dist target/release-files
@@ -88,9 +92,10 @@ bundle:
 	@$(SETUP) browser npm
 	@[ -f '$(BUNDLE)/index.html' ] || $(MAKE) build
 
-firefox: bundle
-	@$(SETUP) firefox
-	@FAULTLINE_DIST='$(BUNDLE)' node --experimental-websocket --test --test-reporter=spec tests/browser/firefox.mjs
+firefox webkit: bundle
+	@$(SETUP) $@
+	@[ -n "$$FAULTLINE" ] || cargo build --bin faultline
+	@ENGINE=$@ FAULTLINE_DIST='$(BUNDLE)' node --test --test-reporter=spec tests/browser/engines/smoke.test.mjs
 
 # The development profile is optimized and keeps overflow checks, so an overflow panics where it happens.
 fuzz: export FUZZ := $(or $(FUZZ),10000000)

@@ -12,6 +12,8 @@ interface VideoFileEncoder {
 }
 
 /** A TOML document as JSON, or else its syntax error. */
+type RequireScript = (path: string, hasRun: () => unknown) => Promise<void>;
+
 interface TomlConversion {
   json?: string;
   line: number;
@@ -74,6 +76,14 @@ interface Window {
   faultlineToml?(text: string): TomlConversion;
   /** modules/parts.js. Downloads toml.js and calls it. */
   faultlineConvertToml?(text: string): Promise<TomlConversion | undefined>;
+  /** Identifies the build in the name of a downloaded simulator's folder. */
+  faultlineBuild?(): string;
+  /** Called by each script in kits/. */
+  faultlineAddKit?(name: string, files: [string, string][]): void;
+  /** Defined by figure-zip.js. It resolves to the zip's object URL. */
+  faultlineZip?(json: string, requireScript: RequireScript): Promise<string>;
+  /** Loads figure-zip.js first. */
+  faultlineMakeZip?(json: string): Promise<string | undefined>;
   /** xz.js. */
   faultlineXz?(compressed: ReadableStream<Uint8Array>): ReadableStream<Uint8Array>;
   /** Called by the script that wraps a wasm file. */

@@ -7,6 +7,8 @@ import { buildSync, transformSync } from "esbuild";
 import { parse as parseToml } from "smol-toml";
 import { addEngineFiles } from "./engine-files.mjs";
 import { addFontFiles } from "./font-files.mjs";
+import { addKitFiles } from "./kit-files.mjs";
+import { addLicenseFile } from "./license-files.mjs";
 import { addQuickJsFiles } from "./quickjs-files.mjs";
 import { addDevelopmentSources, addScenarioFiles, isExerciseFile, readSources } from "./scenario-files.mjs";
 import { addSiteFiles } from "./site-files.mjs";
@@ -14,11 +16,11 @@ import { addVersion } from "./version.mjs";
 import { addWorkspaceFiles, licenseNotice } from "./workspace-files.mjs";
 
 /** The modules in static/site that become classic scripts, which contain what they import. */
-const BUNDLED = ["boot.js", "poster.js", "embed.js", "toml.js", "video.js", "xz.js"];
+const BUNDLED = ["boot.js", "poster.js", "embed.js", "figure-zip.js", "toml.js", "video.js", "xz.js"];
 const CATALOGS = "static/lang";
 const MEDIABUNNY = "tools/node_modules/mediabunny";
 /** Files that only other sites, slow connections, crawlers or other builds need, and the service worker itself. */
-const NOT_CACHED = /(^(motion|steps)\/.*|\.wasm\.js|card[^/]*\.png|oembed\.json|sitemap\.xml|engines\.json|offline\.js)$/;
+const NOT_CACHED = /(^(kits|motion|steps)\/.*|\.wasm\.js|figure-zip\.js.*|LICENSES\.txt|card[^/]*\.png|oembed\.json|sitemap\.xml|engines\.json|offline\.js)$/;
 const UNREGISTER = 'addEventListener("install", skipWaiting);\naddEventListener("activate", () => registration.unregister());\n';
 
 const bundle = process.env.TRUNK_STAGING_DIR ?? "";
@@ -64,6 +66,7 @@ const { name, version: libraryVersion, repository } = JSON.parse(readFileSync(`$
 const notice = `video.js contains unmodified parts of ${name} ${libraryVersion}. Source code: ${repository.url}`;
 write("video.js.LICENSE.txt", `${notice}\n\n${readFileSync(`${MEDIABUNNY}/LICENSE`, "utf8")}`);
 write("toml.js.LICENSE.txt", `toml.js contains unmodified parts of ${licenseNotice("tools/node_modules/smol-toml")}`);
+write("figure-zip.js.LICENSE.txt", `figure-zip.js contains unmodified parts of ${licenseNotice("tools/node_modules/fflate")}`);
 addWorkspaceFiles(bundle, release);
 
 if (release) {
@@ -80,6 +83,9 @@ write("engines.json", "[]\n");
 
 const engineFiles = JSON.stringify(addEngineFiles(bundle, release)).replaceAll('"', "&quot;");
 edit("index.html", (html) => html.replace("@engine-files@", engineFiles).replace("@scenarios@", scenarios.join(" ")));
+
+if (release) addLicenseFile(bundle);
+addKitFiles(bundle, release);
 
 // Tags that need the site's absolute URL are removed when it is unknown.
 for (const page of files().filter((path) => path.endsWith(".html"))) {

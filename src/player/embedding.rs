@@ -2,6 +2,8 @@
 
 #[cfg(any(target_arch = "wasm32", test))]
 mod clip;
+#[cfg(any(target_arch = "wasm32", test))]
+pub(crate) mod download;
 
 use crate::link::{self, ViewState};
 use crate::player::Player;
@@ -136,6 +138,8 @@ pub struct EmbedOptions {
     is_question: bool,
     /// Whether readers act on it as in Play.
     is_play: bool,
+    /// The language tag, unless the reader's setting decides.
+    pub(crate) language: Option<&'static str>,
 }
 
 impl EmbedOptions {
@@ -173,6 +177,7 @@ impl EmbedOptions {
             poster: None,
             is_question: false,
             is_play: false,
+            language: None,
         }
     }
 
@@ -200,6 +205,7 @@ impl EmbedOptions {
         let options = [
             ("lesson", self.is_question.then(|| "1".to_owned())),
             ("mode", self.is_play.then(|| "play".to_owned())),
+            ("lang", self.language.map(str::to_owned)),
             ("autoplay", matches!(self.runs, AutoplayMode::Asked).then(|| "0".to_owned())),
             ("theme", (self.light != EmbedTheme::Page).then(|| choice_label(self.light).to_owned())),
             (
@@ -230,9 +236,24 @@ impl EmbedOptions {
 
     /// Returns the snippet. `page_url` is the app's URL.
     pub fn code(&self, page_url: &str) -> String {
+        let fallback = link::address(page_url, self.link());
+        self.snippet(&Addresses { page: page_url, page_from_script: page_url, fallback: &fallback })
+    }
+
+    /// Returns whether readers act on the embed. Its poster is then a still picture, from which no run continues.
+    fn is_interactive(&self) -> bool {
+        self.is_play || self.is_question
+    }
+
+    fn snippet(&self, addresses: &Addresses) -> String {
+        let page_url = addresses.page;
         let (link, height) = (link::address(page_url, self.link()), self.height_in_pixels());
         let title = format!("{}, running", self.title);
-        let poster = self.poster.iter().map(|poster| ("poster", poster.clone()));
+        let poster = match self.poster.clone() {
+            Some(url) if !self.is_interactive() => Some(("poster", url)),
+            Some(url) if self.form != SnippetFormat::Element => Some(("picture", url)),
+            _ => None,
+        };
         let (link_text, title_text) = (Escaped(&link), escape_attribute(&title));
         let options: String = self
             .non_default_options()
@@ -251,21 +272,29 @@ impl EmbedOptions {
                 )
             }
             SnippetFormat::Element => format!(
-                "<script src=\"{folder_url}/embed.js\" async></script>\n<faultline-figure src=\"{link_text}\" \
+                "<script src=\"{folder_url}/embed.js\" async></script>\n<faultline-figure src=\"{}\" \
                  title=\"{title_text}\"{options} style=\"height:{height}px\">{}</faultline-figure>",
+                Escaped(&link::address(addresses.page_from_script, self.link())),
                 self.image_url(folder_url)
                     .map(|image| format!(
-                        "<a href=\"{link_text}\"><img src=\"{}\" alt=\"{}\" /></a>",
+                        "<a href=\"{}\"><img src=\"{}\" alt=\"{}\" /></a>",
+                        Escaped(addresses.fallback),
                         Escaped(&image),
                         escape_attribute(&self.title)
                     ))
                     .unwrap_or_default()
             ),
-            SnippetFormat::Hugo => format!("{{{{< faultline src=\"{link}\" height=\"{height}\"{options} >}}}}"),
-            SnippetFormat::Jekyll => {
-                format!("{{% include faultline.html src=\"{link}\" height=\"{height}\"{options} %}}")
+            SnippetFormat::Hugo => {
+                format!("{{{{< faultline src=\"{link}\" height=\"{height}\" title=\"{title_text}\"{options} >}}}}")
             }
-            SnippetFormat::Mdx => format!("<Faultline src=\"{link_text}\" height={{{height}}}{options} />"),
+            SnippetFormat::Jekyll => {
+                format!(
+                    "{{% include faultline.html src=\"{link}\" height=\"{height}\" title=\"{title_text}\"{options} %}}"
+                )
+            }
+            SnippetFormat::Mdx => {
+                format!("<Faultline src=\"{link_text}\" height={{{height}}} title=\"{title_text}\"{options} />")
+            }
             SnippetFormat::Markdown => match self.image_url(folder_url) {
                 Some(image) => markdown_image(&self.title, &image, &link),
                 None => format!("[{}]({})", MarkdownText(&self.title), escape_link_destination(&link)),
@@ -278,6 +307,16 @@ impl EmbedOptions {
         let built_in = || Some(format!("{folder_url}/posters/{}-light.svg", self.builtin_name.as_ref()?));
         self.poster.clone().or_else(built_in)
     }
+}
+
+/// The addresses in a snippet.
+struct Addresses<'a> {
+    /// The simulator's page, for an iframe or an integration.
+    page: &'a str,
+    /// The same page, for the element, which resolves it against its script.
+    page_from_script: &'a str,
+    /// Where the image leads without JavaScript.
+    fallback: &'a str,
 }
 
 /// Returns the link of an embed that starts at `at`. With the run's digest at that time, a later engine can tell whether it
@@ -293,7 +332,10 @@ fn write_link(player: &Player, at: Option<Time>, digest: Option<u64>, with_state
     let views = views.chain(frame);
     let views = views.chain(player.is_following().then_some(link::FOLLOW_VIEW)).map(str::to_owned).collect();
     let step = display.step.filter(|_| player.is_guided());
-    let display = ViewState { digest, views, step, playing: true, ..display };
+    // A selection is the author's own, unless a view or a followed request depends on it.
+    let selection =
+        display.selection.clone().filter(|_| with_state || player.is_following() || !player.views().is_empty());
+    let display = ViewState { digest, views, step, selection, playing: true, ..display };
     link::write(&Moment { cursor, ..moment }, &display).fragment
 }
 

@@ -9,6 +9,7 @@ use super::text::{shorten, text_width};
 use super::theme::ColorRole;
 
 const MARGIN: f32 = 8.0;
+const PHONE_WIDTH: f32 = 390.0;
 /// The height of a line, and on a small canvas.
 const LINE: f32 = 23.0;
 const COMPACT_LINE: f32 = 17.0;
@@ -54,6 +55,11 @@ impl Grid {
         self.top + self.line * ((cell % (CELLS / self.columns)) as f32 + 0.5)
     }
 
+    /// Captions are written to fit a phone. In a narrower figure, smaller letters are better than a missing end.
+    fn min_font_size(&self) -> f32 {
+        if self.canvas_width < PHONE_WIDTH { MIN_TEXT_SIZE - 2.5 } else { MIN_TEXT_SIZE }
+    }
+
     fn font_size(&self) -> f32 {
         (self.line * FONT_SHARE).max(MIN_TEXT_SIZE + 1.0)
     }
@@ -87,7 +93,7 @@ fn draw_events(footer: &Footer, grid: &Grid, layer: &mut Layer) -> Vec<String> {
     let cell_width = list_width / grid.columns as f32;
     let longest = footer.captions.iter().map(|caption| text_width(caption.text, 1.0)).fold(1.0, f32::max);
     let room = cell_width - indent - if grid.columns > 1 { 2.0 * MARGIN } else { 0.0 };
-    let size = (room / longest).clamp(MIN_TEXT_SIZE, grid.font_size());
+    let size = (room / longest).clamp(grid.min_font_size(), grid.font_size());
     // A single column is centered as a block.
     let used_width = if grid.columns == 1 { (indent + longest * size).min(list_width) } else { list_width };
     let left = |cell: usize| (grid.canvas_width - used_width) * 0.5 + (cell * grid.columns / CELLS) as f32 * cell_width;
@@ -128,7 +134,7 @@ fn draw_latest_captions(footer: &Footer, grid: &Grid, layer: &mut Layer) -> Vec<
     let width = grid.canvas_width - 2.0 * MARGIN;
     let mut drawn = Vec::new();
     for (caption, cell) in footer.captions[..footer.begun].iter().rev().zip([1, 0]) {
-        let size = (width / text_width(caption.text, 1.0)).clamp(MIN_TEXT_SIZE, grid.font_size());
+        let size = (width / text_width(caption.text, 1.0)).clamp(grid.min_font_size(), grid.font_size());
         let sentence = shorten(caption.text, size, width + 1.0);
         let color = match (cell, caption.is_fault) {
             (0, _) => ColorRole::Muted,

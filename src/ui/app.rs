@@ -47,7 +47,7 @@ pub fn app_page(player: &Player, settings: &Settings) -> Html {
         if settings.lesson && player.is_guided() {
             <EmbeddedStep />
         } else if settings.play && player.is_in_play() {
-            <EmbeddedPlay />
+            <EmbeddedPlay caption={settings.caption.clone()} />
         } else if settings.embed {
             <EmbedPage controls={settings.controls} caption={settings.caption.clone()} />
         } else {

@@ -101,6 +101,13 @@ window.faultlineLoadWorkspace = () => requireScript("workspace.js", () => window
 // For src/ui/services/toml.rs.
 window.faultlineConvertToml = (text) => requireScript("toml.js", () => window.faultlineToml).then(() => window.faultlineToml?.(text));
 
+// For src/ui/components/dialogs/share/zip.rs.
+window.faultlineBuild = () => VERSION.slice(-8);
+window.faultlineMakeZip = async (json) => {
+  await requireScript("figure-zip.js", () => window.faultlineZip);
+  return window.faultlineZip?.(json, requireScript);
+};
+
 // For src/ui/hooks/definitions.rs.
 window.faultlineDefinition = (name) => window.faultlineDefinitions?.[name];
 window.faultlineLoadDefinitions = () => loadScript("definitions.js", () => window.faultlineDefinitions, "low");

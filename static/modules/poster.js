@@ -51,6 +51,7 @@ export class Poster {
   /** @type {PosterSource[]} The source that is shown, and the fallbacks. */
   #sources = [];
   #key = "";
+  #theme = "";
   #isStill = false;
   #isVisible = false;
   #startedAt = 0;
@@ -83,13 +84,14 @@ export class Poster {
   /**
    * Shows the first source that loads. If that is already playing, it continues.
    * @param {PosterSource[]} sources
-   * @param {{ isStill?: boolean, alt?: string }} [options] a still poster stands in for a run that waits for Play
+   * @param {{ isStill?: boolean, alt?: string, theme?: string }} [options] a still poster stands in for a run that waits for Play
    */
-  show(sources, { isStill = false, alt = "" } = {}) {
+  show(sources, { isStill = false, alt = "", theme = "light" } = {}) {
     this.#image.alt = alt;
-    const key = JSON.stringify([sources[0], isStill]);
+    const key = JSON.stringify([sources[0], isStill, theme]);
     if (key === this.#key) return;
     this.#key = key;
+    this.#theme = theme;
     // Not every browser passes this preference on to an image.
     this.#isStill = isStill || matchMedia("(prefers-reduced-motion: reduce)").matches;
     this.#display(sources);
@@ -152,9 +154,20 @@ export class Poster {
     uses.set(url, count + 1);
     // Images with one URL share one clock, which would be older than this poster's.
     const query = count > 0 && kind === "built-in" ? `?${count}` : "";
-    this.#image.src = url + query + (this.#isStill && kind !== "picture" ? "#still" : "");
+    this.#image.src = url + query + this.#fragment(sources[0]);
     this.#image.style.opacity = kind === "example" ? "0.6" : "";
     this.container.prepend(this.#image);
+  }
+
+  /**
+   * Selects the still frame and the theme (src/scene/svg/animated.rs). In WebKit, an image does not inherit `color-scheme`.
+   * @param {PosterSource} source
+   */
+  #fragment({ url, kind }) {
+    if (url.includes("#")) return "";
+    if (!this.#isStill || kind === "picture") return `#${this.#theme}`;
+    // An author's poster from before version 0.6 knows no other fragment.
+    return kind === "shared" ? "#still" : `#still-${this.#theme}`;
   }
 
   /** @param {MouseEvent} event */

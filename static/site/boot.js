@@ -8,6 +8,7 @@
 import { compileEngine } from "../modules/engine.js";
 import { corner, report, showFailure } from "../modules/failure.js";
 import { loadScenarios, loadScript, requireScript, requireStyles } from "../modules/parts.js";
+import { isStandalone, reopensAsEmbed } from "../modules/standalone.js";
 
 (() => {
   const engineFiles = JSON.parse(document.currentScript.dataset.wasm);
@@ -77,7 +78,8 @@ import { loadScenarios, loadScript, requireScript, requireStyles } from "../modu
     await wasm_bindgen({ module_or_path: module });
   };
 
+  if (reopensAsEmbed()) return;
   report("started");
   if (typeof WebAssembly !== "object") return showFailure("Faultline requires WebAssembly, which is unsupported or disabled in this browser.");
-  start().then(() => requireScript("later.js", () => window.faultlineFilm), fail);
+  start().then(() => isStandalone || requireScript("later.js", () => window.faultlineFilm), fail);
 })();

@@ -188,7 +188,7 @@ import { builtInPosters, Poster } from "../modules/poster.js";
     }
     /** The address of the moment that it shows. */
     async link() {
-      return `${this.#home()}#${(await this.ask("link")).link}`;
+      return `${this.#page()}#${(await this.ask("link")).link}`;
     }
 
     /** Asks the figure for something, in the words of docs/embed.md. It comes if it is not here. */
@@ -275,7 +275,7 @@ import { builtInPosters, Poster } from "../modules/poster.js";
       frame.onload = () => setTimeout(() => this.#frame === frame && !this.#heard && this.#fail(), SILENCE_MS);
       frame.allow = "fullscreen; clipboard-write";
       frame.style.colorScheme = this.#theme;
-      frame.src = `${this.#home()}?${query}#${this.#stood || this.#own || fragment(this.src)}`;
+      frame.src = `${this.#page()}?${query}#${this.#stood || this.#own || fragment(this.src)}`;
       while (this.#picture.nextSibling) this.#picture.nextSibling.remove();
       this.#picture.before(frame);
       this.#progress.removeAttribute("value");
@@ -342,6 +342,11 @@ import { builtInPosters, Poster } from "../modules/poster.js";
       return new URL(".", new URL(this.src, home)).href;
     }
 
+    /** On disk, a folder's address does not open its index.html. */
+    #page() {
+      return this.#home() + (new URL(this.src, home).pathname.endsWith("/index.html") ? "index.html" : "");
+    }
+
     /** Shows, until it runs and in print, the `poster`, the image inside the element, or the scenario's own poster. */
     async paint() {
       const src = this.src;
@@ -351,8 +356,10 @@ import { builtInPosters, Poster } from "../modules/poster.js";
       const sources = poster ? [{ url: poster, kind: "shared" }] : [];
       if (own && own.getAttribute("src") !== poster && !own.src.startsWith(`${this.#home()}posters/`)) sources.push({ url: own.src, kind: "picture" });
       const isSameRun = isStart && !this.getAttribute("t") && !this.getAttribute("speed") && this.getAttribute("mode") !== "play";
-      if (name && !new URL(src, home).searchParams.has("src")) sources.push(...builtInPosters(this.#home(), name, { isSameRun, isLesson: this.getAttribute("lesson") === "1", width: this.clientWidth, theme: this.#theme }));
-      this.#poster.show(sources, { isStill: this.getAttribute("autoplay") === "0", alt: own?.alt });
+      // While the page is parsed, the element's own image may be still to come.
+      const hasContent = this.nextSibling || document.readyState !== "loading";
+      if (name && hasContent && !new URL(src, home).searchParams.has("src")) sources.push(...builtInPosters(this.#home(), name, { isSameRun, isLesson: this.getAttribute("lesson") === "1", width: this.clientWidth, theme: this.#theme }));
+      this.#poster.show(sources, { isStill: this.getAttribute("autoplay") === "0", alt: own?.alt, theme: this.#theme });
     }
 
     /** Where loading costs the reader, the reader says when. */

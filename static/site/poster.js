@@ -7,6 +7,7 @@ import { loadStep, showStep } from "../modules/first-step.js";
 import { catalogLoaded, translateStep } from "../modules/first-step-language.js";
 import { summarize } from "../modules/link.js";
 import { builtInPosters, Poster } from "../modules/poster.js";
+import { isStandalone } from "../modules/standalone.js";
 
 /** How long the poster may have the connection to itself. */
 const HEAD_START_MS = 400;
@@ -63,7 +64,7 @@ async function showPoster() {
   if (!name || !builtIn.includes(name) || query.has("src")) return;
   window.faultlineFirstScenario = name;
   // <faultline-figure> shows the poster itself, and an app that is cached starts too soon for one.
-  if (window.name === "faultline-figure" || hasCachedApp()) return;
+  if (window.name === "faultline-figure" || hasCachedApp() || isStandalone) return;
 
   // A page that was reloaded or reached by Back resumes where the user left it.
   const navigation = /** @type {PerformanceNavigationTiming | undefined} */ (performance.getEntriesByType("navigation")[0]);
@@ -80,7 +81,7 @@ async function showPoster() {
   const poster = new Poster(/** @type {HTMLElement} */ (document.getElementById("boot-poster")));
   // Only the first step's poster is animated.
   const isStill = (isEmbed && query.get("autoplay") === "0") || (isLesson && step > 1);
-  poster.show(builtInPosters("", name, { isSameRun, isLesson, step, width: innerWidth, theme }), { isStill });
+  poster.show(builtInPosters("", name, { isSameRun, isLesson, step, width: innerWidth, theme }), { isStill, theme });
   currentState = () => {
     const state = poster.state();
     return state && { ...state, frame: poster.frame() };

@@ -46,7 +46,7 @@ async function visibleAt(seconds) {
 test("the SVG shows the seconds around the last action, in every loop", async (t) => {
   const { image } = await forReadme(t);
   const page = await stage.goto(t, `${await host(t, "", image)}/${image.name}`);
-  for (const [seconds, time, isCrashed] of [[0.01, "4.000", false], [1.51, "5.500", false], [2.51, "6.500", true], [8 + 1.01, "5.000", false]]) {
+  for (const [seconds, time, isCrashed] of [[0.01, "4.0", false], [1.51, "5.5", false], [2.51, "6.5", true], [8 + 1.01, "5.0", false]]) {
     const { texts } = await page.evaluate(visibleAt, seconds);
     assert.deepEqual(texts.filter((text) => text.startsWith("t = ")), [`t = ${time} s`]);
     assert.equal(texts.some((text) => text.includes("crashed")), isCrashed, `at ${time} s: ${texts}`);
@@ -106,6 +106,7 @@ test("the Markdown shows the shared file and links to the same run", async (t) =
 test("an embed from Share loops around the action, and takes over from its own poster", async (t) => {
   const page = await stage.open(t, MOMENT);
   await share(page, "Your own site");
+  await page.locator("#embed-source").selectOption({ index: 1 });
   const poster = await download(page, /^Download raft.*poster\.svg$/);
   const code = await page.getByRole("textbox", { name: "Embed code" }).inputValue();
   assert.match(code, /at~4s.* end="12000ms" loop="1" poster="raft-[^"]*poster\.svg"/);
@@ -115,7 +116,7 @@ test("an embed from Share loops around the action, and takes over from its own p
   const blog = await stage.goto(t, await host(t, code.replace("<faultline-figure", '$& loading="click" autoplay="1"'), poster));
   const image = blog.locator("faultline-figure .picture img");
   await image.evaluate((element) => element.decode());
-  assert.match(await image.getAttribute("src"), /poster\.svg$/);
+  assert.match(await image.getAttribute("src"), /poster\.svg#light$/);
   await blog.waitForTimeout(2500);
   await blog.getByRole("button", { name: "Run" }).click();
   const { at } = await blog.locator("faultline-figure").evaluate((figure) => figure.pause());

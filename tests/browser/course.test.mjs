@@ -129,6 +129,7 @@ test("a step is shared as a question or as its result, and the code names only a
   assert.equal(await result.locator(".outcome").innerText(), outcome);
 
   await page.getByRole("radio", { name: "Your own site" }).check();
+  await page.locator("#embed-source").selectOption({ index: 1 });
   const preview = page.frameLocator(".seen iframe");
   await preview.getByText("Chat service: A server crashes").waitFor();
   assert.equal(await preview.getByRole("button", { name: /^supervisor-1/ }).count(), 0);

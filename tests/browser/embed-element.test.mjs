@@ -194,6 +194,7 @@ test("what the dialog gives to copy is that figure in another page", async (t) =
   const maker = await stage.goto(t, `${host.url}/#1~chat.kill~sender-1~3s.at~5s.end`);
   await maker.locator("#share").click();
   await maker.getByRole("radio", { name: "Your own site" }).check();
+  await maker.locator("#embed-source").selectOption({ index: 1 });
   const seen = maker.locator(".embedding iframe").contentFrame();
   await seen.locator("#clock").waitFor();
   await maker.getByLabel("From (seconds)").fill("2");
@@ -213,26 +214,5 @@ test("what the dialog gives to copy is that figure in another page", async (t) =
     assert.equal(parseFloat(await frame.locator("#clock").innerText()), 2);
     assert.equal(await frame.locator("html").getAttribute("data-theme"), "dark");
     assert.equal(await frame.locator("figcaption span").first().innerText(), 'What "dead" means');
-  }
-});
-
-test("the page of examples runs, on a desk and on a phone", LONG_ONLY, async (t) => {
-  const host = await serve({ root: stage.root });
-  t.after(() => host.close());
-  for (const [name, options] of [
-    ["embed-page", { width: 1280, height: 900 }],
-    ["embed-page-phone", { width: 390, height: 844, theme: "dark" }],
-  ]) {
-    const page = await stage.goto(t, `${host.url}/embed.html`, options);
-    await page.locator("#knows").scrollIntoViewIfNeeded();
-    await runs(page, "#knows");
-    await screenshot(page, name);
-    await page.locator("#story p").nth(3).evaluate((passage) => scrollTo(0, passage.getBoundingClientRect().top + scrollY - innerHeight / 2));
-    const figure = await runs(page, "#line");
-    // The sender has died, and the supervisor has found out.
-    await figure.getByRole("button", { name: "sender-3, up" }).waitFor({ state: "attached" });
-    await screenshot(page, `${name}-story`);
-    const { scrollWidth, innerWidth } = await page.evaluate(() => ({ scrollWidth: document.scrollingElement.scrollWidth, innerWidth }));
-    assert(scrollWidth <= innerWidth);
   }
 });

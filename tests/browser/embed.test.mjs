@@ -101,33 +101,3 @@ test("a figure is dark or light as its address says, whatever the system", async
   assert.equal(await dark.figure.locator("#play").count(), 0);
   await screenshot(dark.page, "embed-dark");
 });
-
-test("the article's figures run, in both themes and on a phone", LONG_ONLY, async (t) => {
-  // An article has frames, which the strictest policy for the page itself does not allow.
-  const host = await serve({ root: stage.root });
-  t.after(() => host.close());
-  for (const [name, options] of [
-    ["article", { width: 900, height: 1500 }],
-    ["article-phone", { width: 390, height: 844, theme: "dark" }],
-  ]) {
-    const page = await stage.goto(t, `${host.url}/article.html`, options);
-    assert.equal(await page.locator("script").count(), 0);
-    for (const frame of await page.locator("iframe").all()) {
-      await frame.scrollIntoViewIfNeeded();
-      await frame.contentFrame().locator("#clock").waitFor();
-    }
-    const [first, second] = page.frames().slice(1);
-    await page.locator("iframe").first().scrollIntoViewIfNeeded();
-    await clockPasses(first, 0);
-    assert((await clock(second)) > 2, "the second figure opens at its moment");
-    assert.equal(await second.getByRole("status").locator(".message").count(), 0, "and has nothing to complain of");
-    assert.equal(await second.getByRole("button", { name: "sender-1, crashed" }).count(), 1);
-    const { scrollWidth, innerWidth } = await page.evaluate(() => ({
-      scrollWidth: document.scrollingElement.scrollWidth,
-      innerWidth,
-    }));
-    assert(scrollWidth <= innerWidth);
-    await page.evaluate(() => scrollTo(0, 0));
-    await screenshot(page, name);
-  }
-});

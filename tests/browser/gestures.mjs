@@ -25,7 +25,7 @@ export const settled = (page) =>
   );
 
 /** The time on the clock, in seconds. */
-export const clock = async (page) => parseFloat(await page.locator("#clock").innerText());
+export const clock = async (page) => parseFloat(await page.locator("#clock").textContent());
 
 /** Waits until the clock is past `seconds`. */
 export const clockPasses = (page, seconds) =>

@@ -12,6 +12,7 @@ const HOME = "https://example.org/app/";
 
 function jekyll(parameters) {
   const liquid = new (load("liquidjs").Liquid)({ root: path("integrations/jekyll/_includes"), jekyllInclude: true });
+  liquid.registerFilter("relative_url", (url) => `/blog/${url}`);
   return liquid.parseAndRenderSync(`{% include faultline.html ${parameters} %}`, { site: { faultline: HOME } });
 }
 
@@ -29,6 +30,12 @@ test("the Jekyll include accepts every form of a link", () => {
     const urls = [...jekyll(`src="${src}"`).matchAll(/ src="([^"]*)"/g)].map((match) => match[1]);
     assert.deepEqual(urls, [`${HOME}embed.js`, HOME + link, `${HOME}posters/raft-light.svg`], src);
   }
+});
+
+test("the Jekyll include finds a downloaded figure under the site's path", () => {
+  const html = jekyll('src="faultline/engine-1/index.html#1.raft" picture="faultline/raft.svg"');
+  const urls = [...html.matchAll(/ src="([^"]*)"/g)].map((match) => match[1]);
+  assert.deepEqual(urls, ["engine-1/embed.js", "engine-1/#1.raft", "raft.svg"].map((url) => `/blog/faultline/${url}`));
 });
 
 test("the Jekyll include escapes a caption exactly once", () => {

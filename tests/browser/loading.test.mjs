@@ -38,7 +38,7 @@ const figure = (app, link, attributes = "") =>
   `<script src="${app.url}/embed.js"></script><faultline-figure src="${app.url}/${link}" ${attributes}></faultline-figure>`;
 
 /** Returns the last folder and the file name of an image once it has been decoded. */
-const poster = (image) => image.evaluate((element) => element.decode().then(() => element.src.split("/").slice(-2).join("/")));
+const poster = (image) => image.evaluate((element) => element.decode().then(() => element.src.split("/").slice(-2).join("/").replace(/#(light|dark)$/, "")));
 
 /** Waits until a progress bar has advanced to `fraction`, and returns its value. */
 const progress = (bar, fraction) =>
@@ -102,7 +102,7 @@ test("every form of link shows its scenario's poster, and another run's is label
 
 test("a later step shows its own still poster", async (t) => {
   const page = await open(t, `${stage.host.url}/#1~raft.step~3.end`, { firstVisit: true });
-  assert.equal(await poster(page.locator("#boot img")), "raft/step-3.svg#still");
+  assert.equal(await poster(page.locator("#boot img")), "raft/step-3.svg#still-light");
   assert.equal(await page.locator("#boot-poster [role=status]").count(), 0);
 });
 

@@ -35,9 +35,9 @@ pub fn of_lesson(player: &Player, theme: Theme) -> Option<String> {
     (0..MAX_FRAMES).find(|_| play(&mut list))?;
     (0..MAX_FRAMES).find(|_| !play(&mut list))?;
     for layer in [&mut list.ground, &mut list.live, &mut list.over] {
-        layer.texts.retain(|text| !text.text.contains('…'));
+        // The captions are below the picture's edge.
+        layer.texts.retain(|text| !text.text.contains('…') && text.at.y <= SIZE.1);
     }
-    // The captions are below the picture's edge.
     let view = View { height: SIZE.1, ..player.view().clone() };
     (!list.cards.is_empty()).then(|| scene::svg::paint(&list, &view, &document.title, &document.summary))
 }

@@ -5,7 +5,7 @@
 mod databases;
 pub(crate) mod design;
 pub(crate) mod faults;
-mod parts;
+pub(crate) mod parts;
 mod requests;
 mod settings;
 pub(crate) mod values;
@@ -34,7 +34,7 @@ property_tests! {
     requests::without_faults_nothing_fails_and_each_job_takes_effect_once: 15, 3_000;
     requests::every_request_ends_once_and_every_error_has_its_reason: 80, 4_000;
     parts::rewiring_loses_no_request_and_ends_as_the_written_design: 8, 300;
-    parts::parts_faults_and_undos_keep_the_past_and_the_accounts: 8, 300;
+
     settings::a_change_before_the_load_equals_the_same_value_from_the_start: 30, 10_000;
     settings::a_setting_that_gets_a_warning_has_no_effect: 25, 2_000;
     settings::a_well_formed_design_has_no_idle_component: 200, 5_000;

@@ -8,15 +8,14 @@ use crate::common::panels::JOBS_FINISHED;
 use crate::model::state::probe;
 use crate::scenario::redesign::{Part, Redesign};
 use crate::scenario::{Run, SimAction};
-use crate::sim::{Choice, Micros, RngStream, Time};
-use crate::timeline::{Cursor, Timeline};
+use crate::sim::{Choice, Micros, RngStream};
 
 use super::design::{Design, Style};
 use super::faults::action;
 use super::values::{chance, pick};
 
 /// Chooses among the changes that fit, so that each kind of change is about as likely.
-fn random_change(run: &Run, rng: &mut RngStream) -> SimAction {
+pub fn random_change(run: &Run, rng: &mut RngStream) -> SimAction {
     let design = run.design();
     for _ in 0..1_000 {
         let part = pick(rng, Part::ALL);
@@ -103,63 +102,4 @@ pub fn rewiring_loses_no_request_and_ends_as_the_written_design(seeds: u64) {
         );
     }
     assert!(errors.is_empty(), "{}", errors.join("\n"));
-}
-
-pub fn parts_faults_and_undos_keep_the_past_and_the_accounts(seeds: u64) {
-    for seed in 0..seeds {
-        let mut design = Design::generate(seed, Style::Tight);
-        let mut timeline = Timeline::new(Rc::new(design.document()), seed, Vec::new()).unwrap();
-        let rng = &mut design.rng;
-        let mut past: Vec<(Time, u64)> = Vec::new();
-        for _ in 0..24 {
-            let at = timeline.now() + Micros::ms(pick(rng, &[1, 300, 1_500]));
-            timeline.advance(at, u64::MAX);
-            past.push((at, timeline.run().digest()));
-            timeline.advance(at + Micros(1), u64::MAX);
-            let world = &timeline.run().world;
-            let node =
-                world.released_name(pick(rng, &Vec::from_iter(world.nodes().skip(1).map(|(id, _)| id)))).to_owned();
-            let next = match rng.below(10) {
-                0 => SimAction::Kill { node, disk: false },
-                1 => SimAction::Pause { node },
-                2 => timeline
-                    .actions()
-                    .iter()
-                    .rev()
-                    .find_map(|timed| timed.act.repair(world))
-                    .unwrap_or(SimAction::Isolate { node }),
-                3 => {
-                    let undone = timeline.actions().last().map(|timed| timed.at);
-                    past.retain(|(at, _)| Some(*at) < undone);
-                    if let Some(cursor) = timeline.undo() {
-                        timeline.continue_seek(cursor, u64::MAX);
-                    }
-                    continue;
-                }
-                _ => random_change(timeline.run(), rng),
-            };
-            // A node may be down already.
-            let _ = timeline.perform(next);
-        }
-        let run = timeline.run();
-        let open = run.ledger.open().filter(|(_, entry)| !run.ledger.is_optional(entry)).count() as u64;
-        let ended: u64 = ["sojourn", "refused", "abandoned"].iter().map(|name| run.metrics.count(name)).sum();
-        assert_eq!(run.metrics.count("arrivals"), ended + open, "seed {seed}");
-        assert!(
-            run.violations().iter().all(|violation| &*violation.check != "messages"),
-            "seed {seed}: {:?}",
-            run.violations()
-        );
-        let link = crate::link::write(&timeline.moment(), &Default::default()).fragment;
-        let moment = crate::link::read(&link).unwrap().moment;
-        assert_eq!(
-            Timeline::at_moment(moment.document.clone(), &moment).unwrap().run().digest(),
-            run.digest(),
-            "seed {seed}"
-        );
-        for (at, digest) in past.into_iter().rev() {
-            timeline.seek(Cursor { at, steps: None });
-            assert_eq!(timeline.run().digest(), digest, "seed {seed} at {at:?}");
-        }
-    }
 }

@@ -595,6 +595,7 @@ impl Player {
     pub fn animation(&self, spec: AnimationSpec) -> Result<Animation, String> {
         let mut composer = self.image_composer(spec.view, spec.size);
         composer.set_default_caption(&self.run_title());
+        composer.shows_tenths = spec.to >= spec.from + crate::sim::Micros::secs(1);
         let pinned = self.pinned().zip(self.pair_composer(spec.view, spec.size));
         let has_canvas = matches!(spec.view, None | Some(ViewKind::Both)) && spec.from < spec.to;
         let story = has_canvas.then(|| self.story_for_export(spec.from, spec.to)).flatten();

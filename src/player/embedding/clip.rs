@@ -1,6 +1,6 @@
 //! Embeds of an interval that the user chooses, and their posters.
 
-use crate::player::{Action, Animation, Player, StateMode, ViewAction};
+use crate::player::{Action, Animation, AnimationSpec, Player, StateMode, ViewAction};
 use crate::scene::svg::Escaped;
 use crate::sim::Time;
 use crate::views::ViewKind;
@@ -41,18 +41,24 @@ impl EmbedOptions {
     }
 
     /// Returns these options for Play, from the cursor on, in place of a clip.
-    #[cfg(target_arch = "wasm32")]
     pub(crate) fn playing(&self, player: &Player) -> EmbedOptions {
         let EmbedOptions { form, runs, light, height, .. } = *self;
-        EmbedOptions { form, runs, light, height, is_play: true, ..EmbedOptions::new(player) }
+        EmbedOptions {
+            form,
+            runs,
+            light,
+            height,
+            caption: self.caption.clone(),
+            is_play: true,
+            ..EmbedOptions::new(player)
+        }
     }
 
     /// Returns whether the snippet can have a poster, and the site has none of this embed.
     pub(crate) fn needs_poster(&self) -> bool {
         let is_plain = self.builtin_name.as_ref().is_some_and(|name| self.link().strip_prefix("1.") == Some(name));
         self.form != SnippetFormat::Frame
-            && !self.is_question
-            && !self.is_play
+            && !self.is_interactive()
             && (!is_plain || self.end.is_some() || self.content != EmbedContent::Canvas)
     }
 
@@ -63,6 +69,13 @@ impl EmbedOptions {
     /// Returns the poster. It is drawn from the embed's link, so it shows what the embed will.
     pub(crate) fn poster_animation(&self) -> Result<Animation, String> {
         let mut player = Player::from_fragment(self.link(), true).map_err(|problem| problem.to_string())?;
+        if self.is_question {
+            player.offer_lesson(false);
+        }
+        if self.is_interactive() {
+            let spec = player.poster_spec(POSTER_SIZE);
+            return player.animation(AnimationSpec { to: Time(spec.from.0 + 1), ..spec });
+        }
         if self.content == EmbedContent::State {
             player.dispatch(Action::Look(ViewAction::State(StateMode::Only)));
         }

@@ -11,21 +11,35 @@ use super::animation::{CLIP_SECONDS, playback_time};
 const LEAD_IN_SECONDS: f64 = 2.0;
 /// The longest clip, in seconds of playback. It is this long if the user watched for that long after acting.
 const MAX_CLIP_SECONDS: f64 = 16.0;
+const MAX_INCIDENT_SECONDS: f64 = 45.0;
 
-/// Returns the few seconds around the user's last action. Without one, it is those around the cursor, or the first.
+/// Returns the few seconds around the user's last action. Without one, it is a design's incident with its recovery, or
+/// else the seconds around the cursor, or the first.
 pub fn default_clip(timeline: &Timeline, speed: f64) -> Range<Time> {
     let now = timeline.now();
     let [lead_in, shortest, longest] =
         [LEAD_IN_SECONDS, CLIP_SECONDS, MAX_CLIP_SECONDS].map(|seconds| playback_time(seconds, speed));
+    let incident = scheduled_incident(timeline).filter(|_| timeline.reader_actions().is_empty());
+    let unacted = if now.0 <= shortest.0 { Time::ZERO } else { now };
     let anchor = match timeline.reader_actions().last() {
         Some(action) => action.at,
-        None if now.0 <= shortest.0 => Time::ZERO,
-        None => now,
+        None => incident.as_ref().map_or(unacted, |incident| incident.start),
     };
     // The ends are round numbers: whole seconds at normal speed, and tenths or less in slow motion.
     let unit = 10_u64.pow((lead_in.0 / 2).max(1_000).ilog10());
     let from = Time(anchor.0.saturating_sub(lead_in.0) / unit * unit);
-    from..Time(now.clamp(from + shortest, from + longest).0.next_multiple_of(unit))
+    let to = match incident {
+        Some(incident) => (incident.end + shortest).min(from + playback_time(MAX_INCIDENT_SECONDS, speed)),
+        None => now.clamp(from + shortest, from + longest),
+    };
+    from..Time(to.0.next_multiple_of(unit))
+}
+
+/// Returns the times of a design's first and last scheduled actions.
+fn scheduled_incident(timeline: &Timeline) -> Option<Range<Time>> {
+    let document = Some(timeline.document()).filter(|document| document.is_design())?;
+    let times = document.cues.iter().filter(|cue| !cue.then.is_empty()).filter_map(|cue| cue.at);
+    Some(times.clone().min()?..times.max()?)
 }
 
 #[cfg(test)]
@@ -56,6 +70,20 @@ mod tests {
         assert_eq!(clip_ms(Some(10_400), 50_000, 1.0), (8_000, 24_000));
         assert_eq!(clip_ms(Some(10_440), 11_000, 0.25), (9_900, 11_900));
         assert_eq!(clip_ms(Some(500), 600, 1.0), (0, 8_000));
+    }
+
+    #[test]
+    fn a_clip_of_a_design_lasts_until_after_its_recovery() {
+        let text = r#"
+            name = "shop"
+            title = "Shop"
+            groups = [{ name = "users", kind = "generator" }, { name = "api", kind = "server" }]
+            links = [{ between = ["users", "api"], call = {} }]
+            events = [{ at = "10s", then = [{ kill.node = "api" }] }, { at = "30s", then = [{ restart.node = "api" }] }]
+        "#;
+        let document = crate::scenario::Document::from_toml(text).expect("valid");
+        let timeline = Timeline::new(Rc::new(document), 1, Vec::new()).expect("valid");
+        assert_eq!(default_clip(&timeline, 1.0), Time(8_000_000)..Time(38_000_000));
     }
 
     #[test]

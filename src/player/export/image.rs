@@ -2,6 +2,7 @@
 
 use crate::model::World;
 use crate::model::state::Panel;
+use crate::player::export::sheet::Font;
 use crate::player::parts::{LinkedViews, Playback, Viewport};
 use crate::player::queries::narration::Shot;
 use crate::player::queries::state_view;
@@ -14,6 +15,8 @@ use crate::views::{self, Rect, ViewKind};
 
 /// The height of the line with the clock and the caption, in pixels.
 const FOOTER_HEIGHT: f32 = 28.0;
+/// Two lines of this size fit into the footer.
+const SMALL_FOOTER_FONT: f32 = 11.0;
 /// The canvas's share of the width of an image that also shows the state view. It keeps tiers running left to right.
 const CANVAS_WIDTH_SHARE: f32 = 0.62;
 /// The canvas's share of the height of such an image in portrait.
@@ -49,6 +52,8 @@ pub struct ImageComposer {
     subject: Option<ViewKind>,
     size: (f32, f32),
     caption: String,
+    /// Whether the clock omits the digits that would only flicker in an animation.
+    pub shows_tenths: bool,
     viewport: Viewport,
     views: LinkedViews,
     /// Chooses what the views focus on. The canvas draws no ring around it.
@@ -72,6 +77,7 @@ impl ImageComposer {
             subject,
             size,
             caption: caption.to_owned(),
+            shows_tenths: false,
             viewport: viewport.for_export((canvas.width, canvas.height)),
             views: views.clone(),
             selected: viewport.view().selected,
@@ -153,16 +159,34 @@ impl ImageComposer {
     pub fn draw_footer(&self, timeline: &Timeline, layer: &mut Layer) {
         let (width, height) = self.size;
         clear_area(layer, Rect { x: 0.0, y: height - FOOTER_HEIGHT, width, height: FOOTER_HEIGHT });
-        let time = format!("t = {} s", format_time(timeline.now()));
-        let size = if width < NARROW_WIDTH { 11.0 } else { 13.0 };
-        let caption = shorten(&self.caption, size, width - text_width(&time, size) - 36.0);
-        for (x, text, color, anchor) in
-            [(12.0, caption, ColorRole::Text, Anchor::Start), (width - 12.0, time, ColorRole::Muted, Anchor::End)]
-        {
-            let at = Point::new(x, height - 9.5);
-            let text = Text { at, text, size, weight: 400, ink: color, alpha: 255, anchor, halo: false };
-            layer.texts.extend(Some(text).filter(|text| !text.text.is_empty()));
+        let exact = format_time(timeline.now());
+        let time = format!("t = {} s", if self.shows_tenths { &exact[..exact.len() - 2] } else { &exact });
+        let mut size = if width < NARROW_WIDTH { SMALL_FOOTER_FONT } else { 13.0 };
+        let label = |x, above_bottom: f32, text, size, ink, anchor| Text {
+            at: Point::new(x, height - above_bottom),
+            text,
+            size,
+            weight: 400,
+            ink,
+            alpha: 255,
+            anchor,
+            halo: false,
+        };
+        let room = width - text_width(&time, size) - 36.0;
+        let clock = label(width - 12.0, 9.5, time, size, ColorRole::Muted, Anchor::End);
+        let mut lines = vec![(9.5, self.caption.clone())];
+        if text_width(&self.caption, size) > room {
+            size = SMALL_FOOTER_FONT;
+            if let [first, rest @ ..] = &Font::NOTE.size(size).wrap(&self.caption, room)[..]
+                && !rest.is_empty()
+            {
+                lines = vec![(16.0, first.clone()), (4.0, shorten(&rest.join(" "), size, room))];
+            }
         }
+        for (above_bottom, text) in lines.into_iter().filter(|(_, text)| !text.is_empty()) {
+            layer.texts.push(label(12.0, above_bottom, text, size, ColorRole::Text, Anchor::Start));
+        }
+        layer.texts.push(clock);
     }
 }
 

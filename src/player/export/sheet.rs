@@ -64,7 +64,7 @@ impl Font {
     }
 
     /// Breaks a text into lines at spaces, or anywhere in a line without one.
-    fn wrap(self, text: &str, width: f32) -> Vec<String> {
+    pub fn wrap(self, text: &str, width: f32) -> Vec<String> {
         let mut lines = Vec::new();
         let mut line = String::new();
         for ch in text.chars() {

@@ -242,3 +242,6 @@ fn trade_off(part: Part, group: &str, design: &Document) -> String {
         ),
     }
 }
+
+#[cfg(test)]
+mod tests;

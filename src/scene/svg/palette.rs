@@ -35,15 +35,28 @@ impl Palette {
         light.css()
     }
 
-    /// Returns the style rules for the dark scheme, for the colors that have been used.
+    /// Returns the style rules for the dark scheme, for the colors that have been used. A URL's fragment overrides the
+    /// reader's scheme, if it names an element whose ID ends in `light` or `dark`.
     pub fn dark_rules(&self) -> String {
+        if self.pairs.is_empty() {
+            return String::new();
+        }
+        let [light, dark] = [Theme::Light, Theme::Dark].map(|theme| self.rules(theme));
+        format!(
+            "@media (prefers-color-scheme:dark){{{dark}}}\n\
+             @supports selector(:has(*)){{svg:has(>[id$=light]:target){{{light}}}svg:has(>[id$=dark]:target){{{dark}}}}}\n"
+        )
+    }
+
+    fn rules(&self, theme: Theme) -> String {
         let mut rules = String::new();
         for (light, dark) in &self.pairs {
+            let color = if theme == Theme::Dark { dark } else { light };
             for property in ["fill", "stroke"] {
-                let _ = write!(rules, "[{property}=\"{}\"]{{{property}:{}}}", light.css(), dark.css());
+                let _ = write!(rules, "[{property}=\"{}\"]{{{property}:{}}}", light.css(), color.css());
             }
         }
-        if rules.is_empty() { rules } else { format!("@media (prefers-color-scheme:dark){{{rules}}}\n") }
+        rules
     }
 }
 
@@ -62,7 +75,7 @@ mod tests {
             assert_eq!(palette.css(role), light);
             let rule = format!("[fill=\"{light}\"]{{fill:{}}}", Theme::Dark.rgba(role).css());
             assert!(palette.dark_rules().contains(&rule), "{role:?}");
-            assert_eq!(palette.dark_rules().matches(&format!("[fill=\"{light}\"]")).count(), 1, "{role:?}");
+            assert_eq!(palette.rules(Theme::Dark).matches(&format!("[fill=\"{light}\"]")).count(), 1, "{role:?}");
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The page's URL, and how the page was reached.
 
-use gloo::utils::{history, window};
+use gloo::utils::{document_element, history, window};
 use wasm_bindgen::JsCast;
 use web_sys::{NavigationType, PerformanceNavigationTiming, Url, UrlSearchParams, Window};
 
@@ -11,6 +11,11 @@ pub fn href() -> String {
 /// Returns the URL without its query and fragment.
 pub fn base() -> String {
     href().split(['?', '#']).next().unwrap_or_default().to_owned()
+}
+
+/// Returns whether the rest of the site is beside this page. In a downloaded figure, it is not.
+pub fn has_site() -> bool {
+    !document_element().has_attribute("data-standalone")
 }
 
 /// Returns the fragment with its `#`, or an empty string.

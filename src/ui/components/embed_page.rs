@@ -83,9 +83,14 @@ pub fn EmbeddedStep() -> Html {
     }
 }
 
+#[derive(Properties, PartialEq)]
+pub struct EmbeddedPlayProps {
+    pub caption: Option<String>,
+}
+
 /// Play, for an article whose readers kill and add nodes.
 #[component]
-pub fn EmbeddedPlay() -> Html {
+pub fn EmbeddedPlay(EmbeddedPlayProps { caption }: &EmbeddedPlayProps) -> Html {
     let lang = use_language();
     let document = use_session_handle().player().timeline().document().clone();
     use_focus_recovery();
@@ -94,10 +99,11 @@ pub fn EmbeddedPlay() -> Html {
     html! {
         <figure class="page calm embedded-play">
             <h1 class="unseen">{ lang.text(&document.title) }</h1>
-            <Health />
             <Stage embed=true />
+            <Health />
             <Answer />
             <PlayControls><OpenInApp /></PlayControls>
+            if let Some(caption) = caption { <figcaption>{ caption }</figcaption> }
             <Overlays />
         </figure>
     }
@@ -112,6 +118,9 @@ fn OpenInApp() -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let anchor = use_node_ref();
+    if !url::has_site() {
+        return Html::default();
+    }
     let update = Callback::from({
         let anchor = anchor.clone();
         move |()| {

@@ -1,5 +1,6 @@
 //! Services that connect the session to the browser for the lifetime of the page. They render nothing.
 
+pub mod address;
 mod draft;
 mod embed;
 mod history;

@@ -119,7 +119,7 @@ class Browser {
   }
 
   /**
-   * Loads a page anew, even if only its fragment differs.
+   * Loads a page again, even if only its fragment differs.
    * @param {string} url
    */
   async open(url) {

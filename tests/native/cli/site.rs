@@ -63,7 +63,7 @@ fn substrings_between<'a>(text: &'a str, start: &str, end: &str) -> Vec<&'a str>
 #[test]
 fn every_scenario_has_its_own_poster_in_both_themes() {
     let mut drawings = BTreeSet::new();
-    for name in gallery_order() {
+    for name in gallery_order().into_iter().chain(["grow"]) {
         let title = format!("<title>{}</title>", Escaped(&builtin(name).expect("a scenario").title));
         // The loading screen in style.css has the same backgrounds.
         for (theme, background) in [("light", "#fffdf7"), ("dark", "#10151c")] {

@@ -1,7 +1,7 @@
 {{- /* In feeds nothing runs: the figure's picture, which leads to it. */ -}}
 {{- $said := dict -}}
 {{- if .IsNamedParams -}}{{- $said = .Params -}}{{- else -}}{{- $said = dict "src" (.Get 0) -}}{{- end -}}
-{{- $link := partial "faultline-link.html" (dict "src" $said.src "position" .Position) -}}
+{{- $link := partial "faultline-link.html" (dict "src" $said.src "said" $said "page" .Page "position" .Position) -}}
 {{- $title := $said.title | default $said.caption | default "A distributed system" | htmlUnescape -}}
-<p><a href="{{ $link.whole }}"><img src="{{ $said.picture | default $said.poster | default $link.picture | absURL }}" alt="{{ $title }}"></a></p>
-<p><a href="{{ $link.whole }}">Run it: {{ $title }}</a></p>
+{{ with $link.picture }}<p><a href="{{ absURL $link.fallback }}"><img src="{{ absURL . }}" alt="{{ $title }}"></a></p>{{ end }}
+<p><a href="{{ absURL $link.fallback }}">Run it: {{ $title }}</a></p>

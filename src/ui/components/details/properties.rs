@@ -5,9 +5,9 @@ use yew::prelude::*;
 use crate::link;
 use crate::model::Verdict;
 use crate::player::{Action, Player, PropertyResult, ViolationModel, property_results};
-use crate::ui::browser::url;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{LayoutAction, Panel, use_copy, use_language, use_layout, use_session, use_session_handle};
+use crate::ui::services::address;
 
 use super::assumptions::Assumptions;
 
@@ -104,7 +104,10 @@ fn Violation(ViolationProps { model }: &ViolationProps) -> Html {
     let follow = session.callback(Action::Story(crate::player::StoryAction::FollowViolation(index)));
     let copy_link = move |_| {
         if let Some((moment, display)) = session.player().share_violation(index) {
-            copy.emit(link::address(&url::base(), &link::write(&moment, &display).fragment));
+            copy.emit(link::address(&address::for_sharing(), &link::write(&moment, &display).fragment));
+            if !address::is_public() {
+                session.notify(crate::player::Severity::Warn, "Only this computer can open links to this page.");
+            }
         }
     };
     let with_time = |time: &str, text: &str| html! { <><time>{ lang.text(time) }</time>{ " " }{ lang.text(text) }</> };

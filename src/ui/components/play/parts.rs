@@ -54,7 +54,10 @@ pub fn GoalLine() -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let Some(goal) = use_selector(current_goal) else { return Html::default() };
-    let lesson = goal.lesson.map(|name| link::address(&url::base(), &format!("1~{name}.step~1.end")));
+    let lesson = goal
+        .lesson
+        .filter(|_| url::has_site())
+        .map(|name| link::address(&url::base(), &format!("1~{name}.step~1.end")));
 
     html! {
         <p class={classes!("next-goal", goal.is_met.then_some("met"))}>

@@ -23,6 +23,8 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
     let session = use_session();
     let player = session.player();
     let timeline = player.timeline();
+    let time = format_time(player.shown_timeline().now());
+    let (tenths, fine) = time.split_at(time.len() - 2);
     let can_step = !compact || player.is_coding();
     let (play_symbol, play_label) = if player.is_in_motion() { ("❚❚", "Pause") } else { ("▶", "Play") };
 
@@ -68,7 +70,7 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                     onclick={session.callback(Action::StepOn)}
                 />
             }
-            <span id="clock" class="clock">{ format_time(player.shown_timeline().now()) }{ lang.text(" s") }</span>
+            <span id="clock" class="clock">{ tenths }<span class="fine">{ fine }</span>{ lang.text(" s") }</span>
             if player.has_auto_speed() || player.is_following() || player.is_held() {
                 <span id="pace" class="pace">{ lang.text(&player.pace_note().unwrap_or_default()) }</span>
             }

@@ -1,7 +1,8 @@
 //! Kills, restarts and adds a node of every group. With `--nocapture`, the tests print every answer.
 
-use faultline::player::{Action, GuideAction, Player, add_buttons, answer, health};
+use faultline::player::{Action, GuideAction, Player, answer, health, part_offers};
 use faultline::scenario::{Document, SimAction, builtins};
+use faultline::scene::Target;
 use faultline::sim::Micros;
 
 use super::{figures, play, seek, settle, strip, text, wait};
@@ -95,7 +96,10 @@ fn templates_and_imported_architectures_have_health_and_answers() {
         player.dispatch(Action::Pause);
         wait(&mut player, Micros::secs(WARM_UP_SECONDS));
         assert!(health(&player).figures.iter().all(|figure| !figure.is_bad), "{:?}", strip(&player));
-        let add = add_buttons(&player).remove(0).action;
+        let nodes = player.timeline().run().world.nodes();
+        let mut offers =
+            nodes.flat_map(|(id, _)| part_offers(&player, Target::Node(id))).collect::<Vec<_>>().into_iter();
+        let add = offers.find(|offer| offer.label.starts_with("One more")).unwrap().action;
         let mut checked = act(&mut player, add);
         let second = player.timeline().run().world.nodes().map(|(_, node)| node.name.to_string()).nth(1).unwrap();
         checked.extend(act(&mut player, kill(&second)));

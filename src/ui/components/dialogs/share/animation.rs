@@ -6,11 +6,11 @@ use yew::prelude::*;
 use crate::player::embedding::{EmbedOptions, EndBehavior, markdown_image};
 use crate::player::{ExportFormat, Player, Severity};
 use crate::scene::svg::{SVG_FRAME_RATE, StillFrame};
-use crate::ui::browser::url;
 use crate::ui::canvas::export::{self, ANIMATION_SIZE, AnimationFormat};
 use crate::ui::components::widgets::{FormButton, Select, options};
 use crate::ui::hooks::{UpdateField, use_language, use_session_handle};
 use crate::ui::i18n::Language;
+use crate::ui::services::address;
 use crate::ui::session::Session;
 
 use super::clip::{Clip, ClipFields, ClipProps};
@@ -87,7 +87,7 @@ pub fn ForSlides(ClipProps { clip }: &ClipProps) -> Html {
         embed.end = Some(clip.to);
         embed.end_behavior = EndBehavior::Loop;
         embed.caption.clone_from(&clip.caption);
-        embed.reveal_slide(&url::base())
+        embed.reveal_slide(&address::for_sharing())
     });
 
     let clip = &Clip { is_for_phones: false, ..(**clip).clone() };

@@ -28,7 +28,8 @@ pub struct Clip {
 impl Clip {
     pub fn new(player: &Player, is_state_open: bool) -> Clip {
         let interval = player.result_interval().unwrap_or_else(|| default_clip(player.timeline(), player.speed()));
-        let has_state = (is_state_open || player.is_guided()) && !player.state_view().is_empty();
+        let has_state =
+            (is_state_open && !player.has_play_frame() || player.is_guided()) && !player.state_view().is_empty();
         let view = (has_state && player.pinned().is_none()).then_some(ViewKind::Both);
         Clip {
             from: interval.start,
@@ -81,13 +82,6 @@ pub fn ClipFields(ClipProps { clip }: &ClipProps) -> Html {
     };
     let set_from = set_time(clip.update(Clip::set_from));
     let set_to = set_time(clip.update(|clip, to| clip.to = to));
-    let set_caption = clip.update({
-        let session = session.clone();
-        move |clip, text: String| {
-            clip.caption = text.chars().take(MAX_CAPTION).collect();
-            session.dispatch(Action::Caption(clip.caption.clone()));
-        }
-    });
 
     html! {
         <>
@@ -95,22 +89,32 @@ pub fn ClipFields(ClipProps { clip }: &ClipProps) -> Html {
                 <TextField id="film-from" label="From (seconds)" value={clip.from.seconds().to_string()} onchange={set_from} />
                 <TextField id="film-to" label="To (seconds)" value={clip.to.seconds().to_string()} onchange={set_to} />
             </div>
-            <TextField id="film-caption" label="Caption" value={clip.caption.clone()} onchange={set_caption} />
+            <CaptionField {clip} />
         </>
     }
 }
 
+#[component]
+pub fn CaptionField(ClipProps { clip }: &ClipProps) -> Html {
+    let session = use_session_handle();
+    let set_caption = clip.update(move |clip, text: String| {
+        clip.caption = text.chars().take(MAX_CAPTION).collect();
+        session.dispatch(Action::Caption(clip.caption.clone()));
+    });
+    html! { <TextField id="film-caption" label="Caption" value={clip.caption.clone()} onchange={set_caption} /> }
+}
+
 #[derive(Properties, PartialEq)]
-struct TextFieldProps {
-    id: &'static str,
-    label: &'static str,
-    value: String,
+pub struct TextFieldProps {
+    pub id: &'static str,
+    pub label: &'static str,
+    pub value: String,
     /// Waits for the user to finish typing, because every change draws the preview again.
-    onchange: Callback<String>,
+    pub onchange: Callback<String>,
 }
 
 #[component]
-fn TextField(TextFieldProps { id, label, value, onchange }: &TextFieldProps) -> Html {
+pub fn TextField(TextFieldProps { id, label, value, onchange }: &TextFieldProps) -> Html {
     let lang = use_language();
     let input = use_node_ref();
     // With a `value` attribute, any render would undo what the user is typing.

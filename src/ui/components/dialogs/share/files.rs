@@ -4,10 +4,11 @@ use yew::prelude::*;
 
 use crate::editor::mermaid::to_mermaid;
 use crate::player::{Action, ExportFormat, Severity};
-use crate::ui::browser::{dom, download, url};
+use crate::ui::browser::{dom, download};
 use crate::ui::canvas::export;
 use crate::ui::components::widgets::{Button, Select, options};
 use crate::ui::hooks::{use_language, use_layout, use_session_handle};
+use crate::ui::services::address;
 use crate::ui::session::Session;
 use crate::views::ViewKind;
 
@@ -32,7 +33,7 @@ pub fn Exports() -> Html {
             // The latest notice is in front, and that should be the warning about a partial export.
             report_download(&session, true);
             // Exporting a view lays it out at another size, so the canvases need a repaint.
-            let file = session.update(|player| player.save(format, &url::base()));
+            let file = session.update(|player| player.save(format, &address::for_sharing()));
             if download::text(&file.name, file.media, &file.text).is_err() {
                 report_download(&session, false);
             }

@@ -9,6 +9,7 @@ use crate::timeline::Moment;
 use crate::ui::browser::{clipboard, url};
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_language, use_session_handle};
+use crate::ui::services::address::public_copy;
 
 use super::copy_field::CopyField;
 
@@ -112,6 +113,11 @@ impl ShareLink {
 
 /// Returns the URL of a moment, and how long it is.
 pub fn address(player: &Player, moment: &Moment, display: &ViewState) -> (String, LengthClass) {
+    // A public copy may be unable to reach this page's `?src=`, so the link carries its scenario.
+    if let Some(page) = public_copy() {
+        let link = link::write(moment, display);
+        return (link::address(&page, &link.fragment), link.budget);
+    }
     let (link, needs_source) = player.link(moment, display);
     let source = url::query_pairs().into_iter().find(|pair| needs_source && pair.starts_with("src="));
     let page = source.map_or_else(url::base, |source| format!("{}?{source}", url::base()));

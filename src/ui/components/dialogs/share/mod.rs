@@ -5,20 +5,25 @@ mod clip;
 mod copy_field;
 mod files;
 mod link;
+mod local;
+mod preview;
 mod report;
 mod site;
 mod svg_file;
+mod zip;
 
 use yew::prelude::*;
 
 use crate::ui::components::open_file::open_file_field;
 use crate::ui::components::widgets::{Dialog, SeekProgress};
 use crate::ui::hooks::{use_language, use_layout, use_overlay, use_session, use_session_handle};
+use crate::ui::services::address;
 
 use animation::{ForPlatform, ForReadme, ForSlides};
 use clip::Clip;
 use files::Exports;
 use link::LinkForm;
+use local::LocalNotice;
 pub use report::ReportDialog;
 use site::SiteForm;
 
@@ -84,6 +89,9 @@ fn ShareForm(ShareFormProps { initial, focus }: &ShareFormProps) -> Html {
     let is_state_open = use_layout().state_open;
     let chosen = use_state_eq(|| *initial);
     let clip = use_state_eq(|| Clip::new(&session.player(), is_state_open));
+    let render = use_force_update();
+    let on_download =
+        (*chosen != Destination::OwnSite).then(|| chosen.setter().to_callback().reform(|()| Destination::OwnSite));
     let focus_if = |is_focused: bool| if is_focused { focus.clone() } else { NodeRef::default() };
 
     html! {
@@ -103,21 +111,25 @@ fn ShareForm(ShareFormProps { initial, focus }: &ShareFormProps) -> Html {
                     </label>
                 }
             </fieldset>
+            <LocalNotice on_change={move |()| render.force_update()} {on_download} />
             if session.player().has_code() {
                 <p class="shared-code">
                     { lang.text("Links, embeds and scenario files include your code, as you last ran it. Anyone who has one can read it.") }
                 </p>
             }
-            { match *chosen {
-                Destination::Link => html! { <LinkForm copy_button={focus_if(*initial == Destination::Link)} /> },
-                Destination::OwnSite => html! { <SiteForm {clip} /> },
-                Destination::Readme => html! { <ForReadme {clip} /> },
-                Destination::Platform => html! { <ForPlatform {clip} /> },
-                Destination::Slides => html! { <ForSlides {clip} /> },
-                Destination::Files => html! {
-                    <section class="files"><Exports />{ open_file_field("open-file", lang, &session, overlay) }</section>
-                },
-            } }
+            // The key writes every link again when the address changes.
+            <key={address::for_sharing()}>
+                { match *chosen {
+                    Destination::Link => html! { <LinkForm copy_button={focus_if(*initial == Destination::Link)} /> },
+                    Destination::OwnSite => html! { <SiteForm {clip} /> },
+                    Destination::Readme => html! { <ForReadme {clip} /> },
+                    Destination::Platform => html! { <ForPlatform {clip} /> },
+                    Destination::Slides => html! { <ForSlides {clip} /> },
+                    Destination::Files => html! {
+                        <section class="files"><Exports />{ open_file_field("open-file", lang, &session, overlay) }</section>
+                    },
+                } }
+            </>
         </>
     }
 }

@@ -10,11 +10,12 @@ use yew::prelude::*;
 use crate::player::{Report, ReportBuilder, ReportFormat};
 use crate::scenario::Problem;
 use crate::scene::DisplayList;
-use crate::ui::browser::{download, url};
+use crate::ui::browser::download;
 use crate::ui::canvas::export::paint_png;
 use crate::ui::components::widgets::{Button, Dialog};
 use crate::ui::hooks::{use_language, use_session_handle};
 use crate::ui::i18n::Language;
+use crate::ui::services::address;
 
 use super::files::report_download;
 use super::svg_file::SLICE_MS;
@@ -77,6 +78,7 @@ pub fn ReportDialog() -> Html {
                     for format in ReportFormat::ALL { { button(report, format) } }
                 }
             </p>
+            if !address::is_public() { <p class="local-notice private">{ lang.text("Only this computer can open links to this page.") }</p> }
             <section ref={preview} class="report-preview" tabindex="0" aria-label={lang.attr("Preview")}>{ content }</section>
         </Dialog>
     }
@@ -102,7 +104,7 @@ async fn build(
             slice_end = js_sys::Date::now() + SLICE_MS;
         }
     }
-    set_progress.set(Progress::Ready(Rc::new(builder.finish(&url::base())?)));
+    set_progress.set(Progress::Ready(Rc::new(builder.finish(&address::for_sharing())?)));
     Ok(())
 }
 

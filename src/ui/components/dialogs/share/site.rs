@@ -1,26 +1,31 @@
 //! The code that embeds the run in the user's own page.
 
+use gloo::storage::LocalStorage;
 use yew::prelude::*;
 
+use crate::player::embedding::download::Download;
 use crate::player::embedding::{EmbedOptions, EndBehavior, Height, SnippetFormat, choice_label};
 use crate::scene::svg::StillFrame;
 use crate::sim::Choice;
+use crate::ui::browser::storage::OptionalStorage;
 use crate::ui::browser::{dom, url};
 use crate::ui::canvas::export::file_stem;
 use crate::ui::components::widgets::{Button, Select, options};
 use crate::ui::hooks::{UpdateField, use_copy, use_language, use_session_handle};
 use crate::ui::i18n::Language;
+use crate::ui::services::address;
 
-use super::clip::{ClipFields, ClipProps};
+use super::clip::{CaptionField, ClipFields, ClipProps};
 use super::copy_field::CopyField;
+use super::preview::Preview;
 use super::svg_file::use_svg_file;
+use super::zip::{FigureSteps, ZipButton, build_id, figure};
 
 /// What happens at the end of the clip. `None` plays on.
 const ENDINGS: [(Option<EndBehavior>, &str); 3] =
     [(Some(EndBehavior::Loop), "loop"), (Some(EndBehavior::Stop), "play once"), (None, "keep playing")];
 
-/// By this name, static/modules/cache.js knows that the browser already has the wasm, so the preview needs no poster.
-const PREVIEW_FRAME: &str = "faultline-preview";
+const FORMAT_KEY: &str = "faultline.embed-format";
 
 /// Configures an embed, previews it and shows the code to paste.
 #[component]
@@ -32,9 +37,10 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
         use_memo(clip.from, |from| session.with_player_mut(|player| EmbedOptions::for_clip(player, *from, clip.view)));
     let settings = use_state(|| {
         let mut settings = (*start).clone();
-        settings.form = SnippetFormat::Element;
+        let stored = LocalStorage::read(FORMAT_KEY).and_then(|index: usize| SnippetFormat::ALL.get(index));
+        settings.form = stored.copied().unwrap_or(SnippetFormat::Element);
         // On a phone, a step has its panels below its canvas, and Play its answer.
-        if session.player().is_guided() && clip.view.is_some() || session.player().is_in_play() {
+        if session.player().is_guided() && clip.view.is_some() || session.player().has_play_frame() {
             settings.height = Height::High;
         }
         settings
@@ -47,7 +53,7 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
 
     let has_question = session.player().share_question().is_some();
     let has_result = session.player().result_interval().is_some();
-    let is_in_play = session.player().is_in_play();
+    let is_in_play = session.player().has_play_frame();
     // Whether readers answer the step's question or act as in Play, instead of watching a clip.
     let takes_part = use_state_eq(|| (is_in_play || has_question && !has_result) && !session.player().is_following());
 
@@ -60,6 +66,8 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
     } else if *takes_part {
         embed = embed.asking(&session.player()).unwrap_or(embed);
     }
+    embed.language = Some(lang.tag()).filter(|tag| *tag != "en");
+    let is_hosted = use_state_eq(address::is_public);
     let watching = if has_result { "see the result" } else { "watch this run" };
     let taking_part = if is_in_play { "kill and add nodes" } else { "guess first" };
     let poster_name = embed.needs_poster().then(|| format!("{}-poster.svg", file_stem(&session.player(), clip.from)));
@@ -74,17 +82,44 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
         }
     };
     embed.set_poster(poster_name.clone().and_then(own_poster));
-    let (src, code) = (embed.address(&url::base()), embed.code(&url::base()));
+    let site = address::for_sharing();
+    let code = if *is_hosted { embed.code(&site) } else { figure(&session.player(), &embed, &build_id()).snippet() };
+    let set_format = settings.update(|embed, index: usize| {
+        LocalStorage::write(FORMAT_KEY, &index);
+        embed.form = SnippetFormat::ALL[index];
+    });
     let copy_code = copy.reform({
         let code = code.clone();
         move |_| code.clone()
     });
+    let paste = match embed.form {
+        SnippetFormat::Hugo | SnippetFormat::Jekyll => "Paste this into your post.",
+        SnippetFormat::Mdx => "Import Faultline from Faultline.jsx, and paste this into your post.",
+        _ => "Paste this into your page. For Hugo, Jekyll or MDX, choose that format first.",
+    };
     // Markdown has its own destination.
     let formats = SnippetFormat::ALL.iter().filter(|format| **format != SnippetFormat::Markdown);
 
     html! {
         <div class="embedding">
             <div class="ways">
+                <label>
+                    <span>{ lang.text("Format") }</span>
+                    <Select<usize>
+                        options={options(formats.map(|format| (format.index(), choice_label(*format))))}
+                        value={embed.form.index()}
+                        onchange={set_format}
+                    />
+                </label>
+                <label>
+                    <span>{ lang.text("The simulator comes from") }</span>
+                    <Select<usize>
+                        id="embed-source"
+                        options={options(["files on your site", &site].into_iter().enumerate())}
+                        value={usize::from(*is_hosted)}
+                        onchange={is_hosted.setter().to_callback().reform(|index: usize| index == 1)}
+                    />
+                </label>
                 if has_question || is_in_play {
                     <label>
                         <span>{ lang.text("Readers") }</span>
@@ -107,6 +142,8 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
                         />
                     </label>
                     { choice(lang, "View", embed.content, settings.update(|embed, content| embed.content = content)) }
+                } else if is_in_play {
+                    <CaptionField {clip} />
                 }
                 <details>
                     <summary>{ lang.text("More") }</summary>
@@ -120,34 +157,30 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
                     }
                 </details>
             </div>
-            <div class="seen" tabindex="0" role="group" aria-label={lang.attr("Preview")}>
-                // The key replaces the frame. Changing its `src` would add a history entry.
-                <iframe
-                    key={src.clone()}
-                    name={PREVIEW_FRAME}
-                    src={src.clone()}
-                    title={lang.attr("Preview of the embed")}
-                    ~style={format!("height: {}px", embed.height_in_pixels())}
-                />
-            </div>
-            <ul class="instructions">
+            <Preview src={embed.address(&url::base())} height={embed.height_in_pixels()} />
+            <ul class={classes!("instructions", (!*is_hosted).then_some("numbered"))}>
+                if !*is_hosted {
+                    <FigureSteps embed={embed.clone()} />
+                } else if let Some(kit) = embed.form.integration() {
+                    <li>
+                        <ZipButton content={Download { name: format!("faultline-{kit}"), kits: vec![(kit, String::new())], ..Download::default() }} />
+                        <p>{ lang.text("Once per site: unzip this format’s files into the top folder of its source.") }</p>
+                    </li>
+                }
                 <li class="code">
-                    <label>
-                        <span>{ lang.text("Format") }</span>
-                        <Select<usize>
-                            options={options(formats.map(|format| (format.index(), choice_label(*format))))}
-                            value={embed.form.index()}
-                            onchange={settings.update(|embed, index: usize| embed.form = SnippetFormat::ALL[index])}
-                        />
-                    </label>
+                    <p>{ lang.text(paste) }</p>
                     <Button id="copy-embedding" class="copy" text="Copy" onclick={copy_code} />
                     <textarea id="embedding" readonly=true aria-label={lang.attr("Embed code")} value={code} />
                 </li>
-                if let Some(name) = poster_name { <PosterDownload {embed} {name} url={poster_url} on_saved={downloaded.setter().to_callback().reform(Some)} /> }
-                <li>
-                    <p>{ lang.text("For an editor that embeds a URL:") }</p>
-                    <CopyField name="embed" label="Embed URL" button="Copy URL" text={src} />
-                </li>
+                if *is_hosted {
+                    if let Some(name) = poster_name {
+                        <PosterDownload embed={embed.clone()} {name} url={poster_url} on_saved={downloaded.setter().to_callback().reform(Some)} />
+                    }
+                    <li>
+                        <p>{ lang.text("For an editor that embeds a URL:") }</p>
+                        <CopyField name="embed" label="Embed URL" button="Copy URL" text={embed.address(&site)} />
+                    </li>
+                }
             </ul>
         </div>
     }
