@@ -4,7 +4,7 @@
 
 use std::rc::Rc;
 
-use crate::common::panels::JOBS_FAILED;
+use crate::common::panels::{JOBS_FAILED, JOBS_FINISHED};
 use crate::model::state::probe;
 use crate::scenario::redesign::Redesign;
 use crate::scenario::{Document, Goal, Outage, Run, SimAction};
@@ -25,7 +25,7 @@ pub(crate) enum Shortfall {
     Answers(f64),
     /// So many jobs still waited.
     Backlog(usize),
-    /// Jobs still failed, so confirmed writes were not stored.
+    /// Most jobs still failed, so confirmed writes were not stored.
     FailingJobs,
     SingleZone,
 }
@@ -133,7 +133,7 @@ impl GoalTest {
         run.ledger.keep_details(true);
         let mut incident = vec![Redesign::Goal(self.goal).at(&self.design.groups.first()?.name)];
         incident.extend(self.victim().map(|node| SimAction::Kill { node, disk: false }));
-        Some(Attempt { run, incident, stop: WARM_UP, ended: 0, in_time: 0, measured: 0, failed_jobs: 0 })
+        Some(Attempt { run, incident, stop: WARM_UP, ended: 0, in_time: 0, measured: 0, earlier_jobs: [0; 2] })
     }
 }
 
@@ -146,8 +146,8 @@ struct Attempt {
     ended: u64,
     in_time: usize,
     measured: usize,
-    /// The jobs that had failed by the previous stop.
-    failed_jobs: u64,
+    /// The result of `jobs` at the previous stop.
+    earlier_jobs: [u64; 2],
 }
 
 impl Attempt {
@@ -185,9 +185,14 @@ impl Attempt {
                 return true;
             }
             self.stop += 1;
-            self.failed_jobs = self.run.metrics.count(JOBS_FAILED);
+            self.earlier_jobs = self.jobs();
         }
         false
+    }
+
+    /// Returns how many jobs have failed, and how many have finished.
+    fn jobs(&self) -> [u64; 2] {
+        [JOBS_FAILED, JOBS_FINISHED].map(|metric| self.run.metrics.count(metric))
     }
 
     fn shortfall(&self) -> Option<Shortfall> {
@@ -195,7 +200,9 @@ impl Attempt {
         if share < 1.0 - BUDGET {
             return Some(Shortfall::Answers(share));
         }
-        if self.run.metrics.count(JOBS_FAILED) > self.failed_jobs {
+        // A few failures, such as a circuit breaker's probes, only cause redeliveries.
+        let ([failed, finished], [failed_before, finished_before]) = (self.jobs(), self.earlier_jobs);
+        if failed - failed_before > finished - finished_before {
             return Some(Shortfall::FailingJobs);
         }
         let backlog: usize = self.run.world.nodes().map(|(_, node)| probe(node).backlog).sum();

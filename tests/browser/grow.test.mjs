@@ -42,7 +42,7 @@ test("what was grown is embedded, exported and kept as a draft", async (t) => {
   await button(embed, "Start the goal").waitFor();
 
   await page.getByLabel("Files", { exact: true }).check();
-  const [download] = await Promise.all([page.waitForEvent("download"), button(page, /flowchart/i).click()]);
+  const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Architecture, Mermaid").click()]);
   assert.match(readFileSync(await download.path(), "utf8"), /server .*cache/);
   await page.keyboard.press("Escape");
   await button(page, "Edit").click();

@@ -89,7 +89,7 @@ test("a zip made on disk opens with a double click, and from any folder of a sit
   await started(author);
   await share(author, "Link");
   await author.getByRole("button", { name: "Get a zip" }).click();
-  await setCaption(author);
+  await author.getByLabel("Caption").fill(CAPTION);
   const { code, name } = await unzipFigure(author, join(root, "a/b"));
   write(root, { "a/b/index.html": `<!doctype html><link rel="icon" href="data:,">${code}` });
   const host = await serve({ root });

@@ -53,7 +53,7 @@ pub(crate) struct Figure<'a> {
 }
 
 impl Figure<'_> {
-    fn name(&self) -> String {
+    pub fn name(&self) -> String {
         let content = format!("{}{}", self.embed.height_in_pixels(), self.embed.address(self.build));
         let scenario = self.scenario.replace(|letter: char| !letter.is_ascii_alphanumeric(), "-");
         format!("{scenario}-{:08x}", link::CRC32.checksum(content.as_bytes()))

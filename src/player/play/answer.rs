@@ -228,6 +228,13 @@ fn margin(world: &World, effect: &Effect, action: &SimAction) -> Option<String> 
     {
         return Some(reason);
     }
+    // A zone belongs to no group.
+    if let SimAction::Kill { node, .. } | SimAction::Restart { node, .. } = action
+        && census.node.zone.and_then(|zone| world.zones().get(zone)).is_some_and(|zone| *zone.name == **node)
+    {
+        let group = world.group_name(census.node.template);
+        return Some(tr!("The group {group} has {working} of {members} up. {reason}"));
+    }
     Some(if census.is_out() {
         tr!("Its group has {working} of {members} left. {reason}")
     } else {

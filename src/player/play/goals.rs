@@ -82,9 +82,6 @@ pub fn current_goal(player: &Player) -> Option<GoalModel> {
         Some(GoalVerdict::Met) => {
             model.is_met = true;
             model.status = tr!("Passed in new test runs, at a cost of {}.", machines(test.machines(run)));
-            if crate::player::health(player).figures.iter().any(|figure| figure.is_bad) {
-                model.status = format!("{} {}", model.status, tr!("This run has yet to recover."));
-            }
             model.buttons.push(("Next goal", start(index + 1)));
         }
         Some(GoalVerdict::Missed(shortfall, victim)) => {
@@ -93,9 +90,12 @@ pub fn current_goal(player: &Player) -> Option<GoalModel> {
             if let Some(node) = victim
                 && run.world.nodes().all(|(_, node)| node.status != Status::Crashed)
             {
-                model.buttons.push(("Show me", Action::Act(SimAction::Kill { node, disk: false })));
+                model.buttons.push(("Kill it here", Action::Act(SimAction::Kill { node, disk: false })));
             }
         }
+    }
+    if model.is_met && crate::player::health(player).figures.iter().any(|figure| figure.is_bad) {
+        model.status = format!("{} {}", model.status, tr!("This run has yet to recover."));
     }
     Some(model)
 }

@@ -158,7 +158,7 @@ fn addition_words(part: Part, name: &str) -> (String, String) {
         Part::Balancer => (tr!("Balancer and another server"), tr!("Spreads the requests")),
         Part::Replica => (tr!("One more {name}"), tr!("Shares the work, and is a spare")),
         Part::Cache => (tr!("Cache"), tr!("Answers repeated reads")),
-        Part::Queue => (tr!("Queue with workers"), tr!("Takes writes now, stores them later")),
+        Part::Queue => (tr!("Queue with workers"), tr!("Stores writes later; costs 3 machines or more")),
         Part::Limiter => (tr!("Rate limiter"), tr!("Rejects a sudden excess")),
         Part::Autoscaler => (tr!("Autoscaler"), tr!("Adds machines as the load rises")),
         Part::Zone => (tr!("Second zone"), tr!("Moves half of each group there")),

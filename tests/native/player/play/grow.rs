@@ -159,6 +159,9 @@ fn a_queue_and_caches_do_not_replace_a_second_database() {
     change(&mut player, "users goal 6");
     let goal = current_goal(&player).unwrap();
     assert!(!goal.is_met && goal.status.contains("without database-1"), "{}", goal.status);
+    change(&mut player, &["worker remove replica"; 24].join(", "));
+    change(&mut player, "database add replica");
+    assert!(current_goal(&player).unwrap().is_met, "{:?}", current_goal(&player));
 }
 
 #[test]

@@ -25,6 +25,9 @@ pub fn LocalNotice(LocalNoticeProps { on_change, on_download }: &LocalNoticeProp
     let copy = address::public_copy();
     let status = match copy {
         Some(_) => "Links lead to your public copy. It must be as new as this one.",
+        None if on_download.is_none() => {
+            "Only this computer can open links to this page. The zip below needs no address."
+        }
         None => "Only this computer can open links to this page.",
     };
     let set_error = error.setter();

@@ -92,6 +92,8 @@ fn ShareForm(ShareFormProps { initial, focus }: &ShareFormProps) -> Html {
     let render = use_force_update();
     let on_download =
         (*chosen != Destination::OwnSite).then(|| chosen.setter().to_callback().reform(|()| Destination::OwnSite));
+    // A new key writes every link again.
+    let key = address::for_sharing();
     let focus_if = |is_focused: bool| if is_focused { focus.clone() } else { NodeRef::default() };
 
     html! {
@@ -117,19 +119,16 @@ fn ShareForm(ShareFormProps { initial, focus }: &ShareFormProps) -> Html {
                     { lang.text("Links, embeds and scenario files include your code, as you last ran it. Anyone who has one can read it.") }
                 </p>
             }
-            // The key writes every link again when the address changes.
-            <key={address::for_sharing()}>
-                { match *chosen {
-                    Destination::Link => html! { <LinkForm copy_button={focus_if(*initial == Destination::Link)} /> },
-                    Destination::OwnSite => html! { <SiteForm {clip} /> },
-                    Destination::Readme => html! { <ForReadme {clip} /> },
-                    Destination::Platform => html! { <ForPlatform {clip} /> },
-                    Destination::Slides => html! { <ForSlides {clip} /> },
-                    Destination::Files => html! {
-                        <section class="files"><Exports />{ open_file_field("open-file", lang, &session, overlay) }</section>
-                    },
-                } }
-            </>
+            { match *chosen {
+                Destination::Link => html! { <LinkForm {key} copy_button={focus_if(*initial == Destination::Link)} /> },
+                Destination::OwnSite => html! { <SiteForm {key} {clip} /> },
+                Destination::Readme => html! { <ForReadme {key} {clip} /> },
+                Destination::Platform => html! { <ForPlatform {key} {clip} /> },
+                Destination::Slides => html! { <ForSlides {key} {clip} /> },
+                Destination::Files => html! {
+                    <section class="files"><Exports />{ open_file_field("open-file", lang, &session, overlay) }</section>
+                },
+            } }
         </>
     }
 }

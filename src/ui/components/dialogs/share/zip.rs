@@ -55,6 +55,7 @@ pub fn FigureSteps(FigureStepsProps { embed }: &FigureStepsProps) -> Html {
         SvgFile::Recording => None,
         SvgFile::Failed(message) => return html! { <li><p role="alert">{ lang.text(message) }</p></li> },
     };
+    let name = figure(&session.player(), embed, &build_id()).name();
     let place = match embed.form.integration() {
         Some(_) => "Unzip it into the top folder of your site’s source, and merge the folders.",
         None => "Unzip it into the folder of your page, and merge the folders.",
@@ -64,7 +65,7 @@ pub fn FigureSteps(FigureStepsProps { embed }: &FigureStepsProps) -> Html {
         <>
             <li>
                 <ZipButton {content} />
-                <p>{ lang.text("It also has a page that opens with a double click, so you can send it to anyone.") }</p>
+                <p>{ tr!("You can also send it: its page {name}.html opens with a double click.") }</p>
             </li>
             <li><p>{ lang.text(place) }</p></li>
         </>
@@ -80,20 +81,19 @@ pub struct ZipButtonProps {
 #[component]
 pub fn ZipButton(ZipButtonProps { content }: &ZipButtonProps) -> Html {
     let session = use_session_handle();
-    let is_packing = use_state(|| false);
-    let is_busy = *is_packing || content.is_none();
-    let content = content.clone().filter(|_| !is_busy);
-    let onclick = move |_| {
-        let Some(content) = &content else { return };
-        let zip = JsFuture::from(make_zip(&serde_json::to_string(content).unwrap_or_default()));
-        let (name, session, is_packing) = (format!("{}.zip", content.name), session.clone(), is_packing.clone());
-        is_packing.set(true);
+    // A click waits for the content: the one that leaves the caption's field comes while the poster is drawn again.
+    let is_wanted = use_state_eq(|| false);
+    let (content, set_wanted) = (content.clone().filter(|_| *is_wanted), is_wanted.setter());
+    use_effect_with(content.is_some(), move |_| {
+        let Some(content) = content else { return };
         spawn_local(async move {
-            let saved = zip.await.and_then(|url| download::url(&name, &url.as_string().unwrap_or_default()));
+            let zip = JsFuture::from(make_zip(&serde_json::to_string(&content).unwrap_or_default())).await;
+            let name = format!("{}.zip", content.name);
+            let saved = zip.and_then(|url| download::url(&name, &url.as_string().unwrap_or_default()));
             report_download(&session, saved.is_ok());
-            is_packing.set(false);
+            set_wanted.set(false);
         });
-    };
-    let text = if is_busy { "Preparing the zip…" } else { "Download the zip" };
-    html! { <FormButton id="download-zip" {text} {onclick} disabled={is_busy} /> }
+    });
+    let text = if *is_wanted { "Preparing the zip…" } else { "Download the zip" };
+    html! { <FormButton id="download-zip" {text} onclick={is_wanted.setter().to_callback().reform(|_| true)} /> }
 }
