@@ -43,7 +43,7 @@ test("what was grown is embedded, exported and kept as a draft", async (t) => {
 
   await page.getByLabel("Files", { exact: true }).check();
   const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Architecture, Mermaid").click()]);
-  assert.match(readFileSync(await download.path(), "utf8"), /server .*cache/);
+  assert.match(readFileSync(await download.path(), "utf8"), /n1\["server"\].*n3\[\("cache"\)\].*n1 --> n3/s);
   await page.keyboard.press("Escape");
   await button(page, "Edit").click();
   await button(page, "What you have grown").click();

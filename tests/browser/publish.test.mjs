@@ -33,7 +33,7 @@ function write(folder, files) {
 
 /** Downloads the figure of an open Share dialog into a folder. */
 async function unzipFigure(page, folder) {
-  const { name, bytes } = await download(page, /^(Download the|下载) zip/);
+  const { name, bytes } = await download(page, /^(Download the zip|下载压缩包)/);
   const files = unzipSync(bytes);
   const paths = Object.keys(files);
   assert(paths.length <= 25 && bytes.length <= 6e6, `${paths.length} files, ${bytes.length} bytes`);
