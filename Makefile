@@ -55,7 +55,7 @@ page:
 build:
 	@$(SETUP) trunk
 	trunk build --release
-	@sh tools/size.sh dist $(MAX_DOWNLOAD)
+	@sh tools/build/size.sh dist $(MAX_DOWNLOAD)
 
 serve-release: build
 	@node tools/serve-release.mjs dist $(PORT)
@@ -124,11 +124,13 @@ else ifneq ($(filter seeks $(BROWSER_ONLY),$(ONLY)),)
 	@$(MAKE) --no-print-directory $(ONLY)
 endif
 
+# The benchmarks that tools/unchecked.json lists are in tools/, and the others in tools/bench/.
+BENCH_SCRIPT = $(wildcard tools/bench/$@.mjs tools/$@.mjs)
 seeks loading: bundle
-	@node tools/$@.mjs '$(BUNDLE)' $(BESIDE)
+	@node $(BENCH_SCRIPT) '$(BUNDLE)' $(BESIDE)
 
 painting comparing analysis playing coding guided embeds: bundle
-	@FAULTLINE_DIST='$(BUNDLE)' node tools/$@.mjs
+	@FAULTLINE_DIST='$(BUNDLE)' node $(BENCH_SCRIPT)
 
 # A separate package, so that nothing else compiles other simulators. Cargo must run in its folder to read its .cargo/.
 peers:

@@ -2,7 +2,7 @@
 //! page needs no TOML parser and a new scenario needs no list entry. The tests validate the documents.
 //! Also turns the icons into polylines.
 //!
-//! With the argument `sources`, it only prints the scenarios and exercises as JSON, for tools/scenario-files.mjs.
+//! With the argument `sources`, it only prints the scenarios and exercises as JSON, for tools/build/scenario-files.mjs.
 #![expect(clippy::disallowed_methods, reason = "a build script reads and writes files")]
 
 #[path = "src/scenario/builtin/folder.rs"]

@@ -6,8 +6,8 @@
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { addDevelopmentSources, readSources, SCENARIO_FOLDERS } from "./scenario-files.mjs";
-import { startGenerator } from "./site-files.mjs";
+import { addDevelopmentSources, readSources, SCENARIO_FOLDERS } from "./build/scenario-files.mjs";
+import { startGenerator } from "./build/site-files.mjs";
 
 /** Polling also notices a file that an editor replaces by renaming another, which `fs.watch` can miss. */
 const POLL_MS = 250;

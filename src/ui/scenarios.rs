@@ -39,7 +39,7 @@ pub enum OnFailure {
 }
 
 pub fn install() {
-    // tools/scenario-files.mjs adds this global to a development build.
+    // tools/build/scenario-files.mjs adds this global to a development build.
     #[cfg(development)]
     if let Ok(sources) = js_sys::Reflect::get(&js_sys::global(), &"faultlineSources".into())
         && let Some(json) = sources.as_string()

@@ -49,7 +49,7 @@ async function viaFetch({ path, size }, cache) {
 }
 
 /**
- * Loads the copy that tools/engine-files.mjs wraps in a classic script. Scripts report no progress, so the bar stays
+ * Loads the copy that tools/build/engine-files.mjs wraps in a classic script. Scripts report no progress, so the bar stays
  * indeterminate.
  * @param {EngineFile} file
  */

@@ -1,4 +1,4 @@
-// The simulator in a downloaded figure (tools/kit-files.mjs). It has no site around it, so it runs only as an embed.
+// The simulator in a downloaded figure (tools/build/kit-files.mjs). It has no site around it, so it runs only as an embed.
 
 export const isStandalone = document.documentElement.hasAttribute("data-standalone");
 

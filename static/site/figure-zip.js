@@ -4,7 +4,7 @@ import { strToU8, zipSync } from "fflate";
 
 const URL_LIFETIME_MS = 60_000;
 
-/** @type {Map<string, [string, string][]>} The paths and texts of each kit that has arrived (tools/kit-files.mjs). */
+/** @type {Map<string, [string, string][]>} The paths and texts of each kit that has arrived (tools/build/kit-files.mjs). */
 const kits = new Map();
 window.faultlineAddKit = (name, files) => void kits.set(name, files);
 

@@ -1,5 +1,5 @@
 // The service worker: keeps every file of one version, so that the page opens without a connection, and so that what it is
-// made of always fits together. The build puts in the version and the files (tools/post-build.mjs).
+// made of always fits together. The build puts in the version and the files (tools/build/post-build.mjs).
 const VERSION = "@version@";
 /** The files by their paths, each with the beginning of its SHA-256 in hexadecimal. */
 const FILES = {

@@ -1,11 +1,11 @@
-// tools/version.mjs, on small bundles in a temporary folder.
+// tools/build/version.mjs, on small bundles in a temporary folder.
 
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { addVersion } from "../../tools/version.mjs";
+import { addVersion } from "../../tools/build/version.mjs";
 
 /** Returns the version of a bundle that holds `files` by their paths, and its versioned page.html. */
 function build(t, files) {

@@ -17,7 +17,7 @@ pub(crate) struct Download {
     pub name: String,
     /// Paths and contents.
     pub files: Vec<(String, String)>,
-    /// The kits of `tools/kit-files.mjs` to add, each with its folder.
+    /// The kits of `tools/build/kit-files.mjs` to add, each with its folder.
     pub kits: Vec<(&'static str, String)>,
     /// The name of the scenario, whose document the simulator may need.
     pub scenario: String,

@@ -5,7 +5,7 @@ import { hasUnsavedCode } from "./drafts.js";
 import { droppedFiles, isSourceName } from "./import.js";
 import { Workspace } from "./workspace.js";
 
-/* global WORKSPACE_STYLES -- tools/workspace-files.mjs supplies the text of workspace.css */
+/* global WORKSPACE_STYLES -- tools/build/workspace-files.mjs supplies the text of workspace.css */
 document.head.append(element("style", {}, WORKSPACE_STYLES));
 
 /** @type {Workspace | undefined} It outlives its host, so that the undo history survives a visit to another screen. */

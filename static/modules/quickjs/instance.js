@@ -5,7 +5,7 @@
 
 /**
  * @typedef {object} Platform
- * @property {WebAssembly.Module} module with the limits of tools/wasm-limits.mjs
+ * @property {WebAssembly.Module} module with the limits of tools/build/wasm-limits.mjs
  * @property {Record<string, string>} environment the files of src/js/env
  * @property {(index: number, x: number, y: number) => number} math
  *

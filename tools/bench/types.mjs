@@ -1,4 +1,4 @@
-// Measures what request types cost, on Linux: node tools/types.mjs BINARY [OTHER_BINARY]
+// Measures what request types cost, on Linux: node tools/bench/types.mjs BINARY [OTHER_BINARY]
 //
 // The other binary, such as an earlier release, runs only the design without types.
 

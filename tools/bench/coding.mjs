@@ -3,18 +3,18 @@
 // The program sends batches, unless the argument names another.
 //
 //   make bench ONLY=coding
-//   node tools/coding.mjs tests/code/course/write-broadcast-partitions/reference.js
+//   node tools/bench/coding.mjs tests/code/course/write-broadcast-partitions/reference.js
 
 /* global wasm_bindgen */
 
 import { readFileSync } from "node:fs";
-import { DIST, launch, visit } from "../tests/browser/harness.mjs";
-import { serve } from "./server.mjs";
+import { DIST, launch, visit } from "../../tests/browser/harness.mjs";
+import { serve } from "../server.mjs";
 
 const EDITS = 9;
 const SEEKS = 41;
 const LOAD_SECONDS = 20;
-const PROGRAM = readFileSync(process.argv[2] ?? new URL("../tests/code/course/write-efficient-broadcast/reference.js", import.meta.url), "utf8");
+const PROGRAM = readFileSync(process.argv[2] ?? new URL("../../tests/code/course/write-efficient-broadcast/reference.js", import.meta.url), "utf8");
 const BROADCAST = {
   name: "large-broadcast",
   title: "Large broadcast",

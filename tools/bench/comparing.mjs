@@ -3,10 +3,10 @@
 //
 //   make bench ONLY=comparing
 
-import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";
+import { DIST, launch, started, visit } from "../../tests/browser/harness.mjs";
 import { frameIntervals } from "./frames.mjs";
 import { largeDesign } from "./large-design.mjs";
-import { serve } from "./server.mjs";
+import { serve } from "../server.mjs";
 
 const SCENARIOS = ["chat", "raft", "balancing", "outage-dynamodb", "outage-facebook", "outage-ebs"];
 const FRAMES = 180;

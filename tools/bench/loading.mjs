@@ -5,8 +5,8 @@
 //
 // The builds take turns, so that other load on the machine affects them equally.
 
-import { launch, visit } from "../tests/browser/harness.mjs";
-import { serve } from "./server.mjs";
+import { launch, visit } from "../../tests/browser/harness.mjs";
+import { serve } from "../server.mjs";
 
 const ROUNDS = Number(process.env.ROUNDS || 3);
 const BYTES_PER_SECOND = 1_600_000 / 8;

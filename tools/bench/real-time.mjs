@@ -1,4 +1,4 @@
-// Measures `faultline test --bin` on Linux: node tools/real-time.mjs BINARY [SECONDS…]
+// Measures `faultline test --bin` on Linux: node tools/bench/real-time.mjs BINARY [SECONDS…]
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

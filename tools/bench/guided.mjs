@@ -3,12 +3,12 @@
 //   make bench ONLY=guided
 
 import { readdirSync } from "node:fs";
-import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";
+import { DIST, launch, started, visit } from "../../tests/browser/harness.mjs";
 import { frameIntervals } from "./frames.mjs";
-import { serve } from "./server.mjs";
+import { serve } from "../server.mjs";
 
 const FRAMES = 40;
-const names = readdirSync(new URL("../static/scenarios", import.meta.url)).map((file) => file.replace(".toml", ""));
+const names = readdirSync(new URL("../../static/scenarios", import.meta.url)).map((file) => file.replace(".toml", ""));
 
 /**
  * Runs in the page. Chooses every step in turn, ending with the first.

@@ -3,10 +3,10 @@
 //   make bench ONLY=analysis
 
 import { execFileSync } from "node:child_process";
-import { BINARY } from "../tests/browser/binary.mjs";
-import { click, standAt } from "../tests/browser/gestures.mjs";
-import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";
-import { serve } from "./server.mjs";
+import { BINARY } from "../../tests/browser/binary.mjs";
+import { click, standAt } from "../../tests/browser/gestures.mjs";
+import { DIST, launch, started, visit } from "../../tests/browser/harness.mjs";
+import { serve } from "../server.mjs";
 
 const FLOWCHART = `flowchart LR
   shoppers[Shoppers] --> lb[Load balancer] --> api[Shop API]

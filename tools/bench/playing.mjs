@@ -3,10 +3,10 @@
 //   make bench ONLY=playing
 
 import { execFileSync } from "node:child_process";
-import { click, clock, clockPasses } from "../tests/browser/gestures.mjs";
-import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";
+import { click, clock, clockPasses } from "../../tests/browser/gestures.mjs";
+import { DIST, launch, started, visit } from "../../tests/browser/harness.mjs";
 import { frameIntervals } from "./frames.mjs";
-import { serve } from "./server.mjs";
+import { serve } from "../server.mjs";
 
 /** Each scenario with the node that is killed, and the words of a link that opens it while it is overloaded. */
 const CASES = [["balancing", "server-2"], ["chat", "server-1"], ["raft", "server-5"], ["consistent-hashing", "cache-1"], ["outage-facebook", "cache-1"], ["outage-dynamodb", "storage-1", "at~45s.play."]];

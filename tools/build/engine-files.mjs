@@ -50,7 +50,7 @@ function compress(bundle, path) {
  * Compresses the wasm of a release build, and wraps it in a classic script for pages that cannot fetch it.
  * @param {string} bundle the folder of the build
  * @param {boolean} release
- * @returns {import("../static/modules/engine.js").EngineFile}
+ * @returns {import("../../static/modules/engine.js").EngineFile}
  */
 export function addEngineFiles(bundle, release) {
   if (release) numberImports(bundle);
