@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { analyzed } from "./analysis.mjs";
 import { screenshot, setUp, wrong } from "./harness.mjs";
-import { click, component, notice, place, standAt, sticksOut } from "./gestures.mjs";
+import { click, clock, component, notice, place, standAt, sticksOut } from "./gestures.mjs";
+import { computed, seekEnded } from "./progress.mjs";
 import { sampled } from "./sample.mjs";
 
 const stage = await setUp();
@@ -71,8 +72,8 @@ test("an outage and its fix take fewer than 20 actions", async (t) => {
   const link = await page.locator("#link-moment").inputValue();
   const fragment = link.slice(link.indexOf("#"));
   await page.keyboard.press("Escape");
-  const arrived = (shown) => shown.waitForFunction(() => !document.querySelector(".journey") && /^45/.test(document.querySelector("#clock").textContent));
-  await arrived(page);
+  await seekEnded(page, 45);
+  assert.equal(Math.floor(await clock(page)), 45);
   await page.locator(".changes").getByText("api → db: retry budget (0.1 = 10%) 0 → 0.1").waitFor();
   await analyzed(page);
   const [outage, fixed] = await row(page, "Goodput");
@@ -82,8 +83,8 @@ test("an outage and its fix take fewer than 20 actions", async (t) => {
 
   for (const [query, width] of sampled([["", 390], ["?embed=1&autoplay=0", 680]], 2)) {
     const opened = await stage.open(t, query + fragment, { width, height: 700 });
-    await opened.locator(".comparison td", { hasText: `${fixed.toFixed(1)}/s` }).first().waitFor();
-    await opened.locator(".comparison td", { hasText: `${outage.toFixed(1)}/s` }).first().waitFor();
+    await computed(opened.locator(".comparison td", { hasText: `${fixed.toFixed(1)}/s` }).first());
+    await computed(opened.locator(".comparison td", { hasText: `${outage.toFixed(1)}/s` }).first());
     assert.deepEqual([await opened.locator(".pinned-run canvas, .stage canvas").count(), await sticksOut(opened)], [2, []]);
   }
 });
@@ -126,7 +127,7 @@ test("a lesson's comparison opens with one click", async (t) => {
   const page = await stage.open(t, "#1~balancing.step~6.end", { firstVisit: true });
   await page.locator("#compare-step").click();
   await page.locator(".changes").getByText("→").first().waitFor();
-  await page.locator(".overlaid path.pinned").first().waitFor({ state: "attached" });
+  await computed(page.locator(".comparison:has(.overlaid path.pinned)"));
   await page.getByRole("button", { name: "End the comparison" }).click();
   await page.locator(".pinned-run").waitFor({ state: "detached" });
 });

@@ -5,6 +5,7 @@
 // known instant first: then the same thing happens on a fast machine and on a slow one.
 
 import assert from "node:assert/strict";
+import { seekEnded } from "./progress.mjs";
 
 /** The button by which a component is there for those who do not use the canvas: `gateway-1, up`. */
 export const component = (page, name) =>
@@ -46,18 +47,20 @@ export async function standAt(page, second) {
   await pause(page);
   await page.locator("#speed").selectOption("1×");
   await page.getByRole("slider", { name: "Time", exact: true }).press("Home");
-  await later(page, second);
+  // The clock may still show the time before Home, so the goal must not depend on it.
+  await seekForward(page, second, second);
   assert.equal(await clock(page), second);
 }
 
 /** So many seconds later, without waiting for them. */
 export async function later(page, seconds) {
+  await seekForward(page, seconds, Math.round((await clock(page)) + seconds));
+}
+
+async function seekForward(page, seconds, goal) {
   const bar = page.getByRole("slider", { name: "Time", exact: true });
-  const goal = Math.round((await clock(page)) + seconds);
   for (let left = seconds; left > 0; left -= left >= 5 ? 5 : 1) await bar.press(left >= 5 ? "Shift+ArrowRight" : "ArrowRight");
-  await clockPasses(page, goal - 0.5);
-  // A busy machine gets there in several frames.
-  await page.locator(".journey").waitFor({ state: "detached" });
+  await seekEnded(page, goal);
   await settled(page);
 }
 

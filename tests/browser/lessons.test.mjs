@@ -6,6 +6,7 @@ import { screenshot, setUp } from "./harness.mjs";
 import { clock, notice, standAt } from "./gestures.mjs";
 import { openWithTasks } from "./task-lesson.mjs";
 import { playUntil } from "./playback.mjs";
+import { seekEnded } from "./progress.mjs";
 
 const stage = await setUp();
 
@@ -108,12 +109,16 @@ test("a word of the lesson lights what it stands for", async (t) => {
 test("what was done survives that the page is loaded again", async (t) => {
   const page = await stage.open(t, "");
   await standAt(page, 3);
-  await page.keyboard.press("2");
-  await page.getByRole("group", { name: "Log", exact: true }).waitFor();
   await page.getByRole("group", { name: "Nodes" }).getByRole("button", { name: "sender-1, up" }).focus();
   await page.keyboard.press("k");
   await page.getByRole("button", { name: "sender-1, crashed" }).waitFor({ state: "attached" });
+  // The URL follows an action after a delay, and must not change while the reload begins.
+  await page.waitForURL(/kill~sender-1/);
+  // Opening a view does not update the URL, so only the saved state can restore the log.
+  await page.getByRole("slider", { name: "Time", exact: true }).press("2");
+  await page.getByRole("group", { name: "Log", exact: true }).waitFor();
   await page.reload();
+  await seekEnded(page, 3);
   await page.getByRole("button", { name: "sender-1, crashed" }).waitFor({ state: "attached" });
   await page.getByRole("group", { name: "Log", exact: true }).waitFor();
   assert.equal(await clock(page), 3);

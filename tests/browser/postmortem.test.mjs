@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { reported } from "./analysis.mjs";
 import { click, componentIs, notice, openTools, pause, place, standAt, sticksOut } from "./gestures.mjs";
 import { screenshot, setUp, wrong } from "./harness.mjs";
+import { computed } from "./progress.mjs";
 
 const stage = await setUp();
 const OPTIONS = { permissions: ["clipboard-read", "clipboard-write"], width: 1440, height: 900, firstVisit: true };
@@ -39,7 +40,10 @@ const bar = (page, name) => page.locator(".fault-bars").getByRole("group", { nam
 
 test("paste, break, fix and a before-and-after report take at most 12 actions", async (t) => {
   const page = await stage.open(t, "", OPTIONS);
-  const saved = page.waitForEvent("download", { timeout: 120_000 });
+  let saved;
+  const save = async () => {
+    [saved] = await Promise.all([page.waitForEvent("download"), page.locator("#report-html").click()]);
+  };
   // A paste, a click or an entry in one field is an action. Seeking stands in for waiting.
   const actions = [
     () => paste(page).then(() => standAt(page, 5)),
@@ -51,18 +55,18 @@ test("paste, break, fix and a before-and-after report take at most 12 actions", 
     () => page.locator(".selection").getByLabel("Ignore failures").check(),
     () => page.locator("#compare").click(),
     () => page.locator("#report").click().then(() => reported(page)),
-    () => page.locator("#report-html").click(),
+    save,
   ];
   for (const action of actions) await action();
   t.diagnostic(`${actions.length} actions`);
   assert.ok(actions.length <= 12);
 
-  const report = readFileSync(await (await saved).path(), "utf8");
+  const report = readFileSync(await saved.path(), "utf8");
   for (const part of [/slow stripe ×10/i, /200 ?ms/, /Time to recover/, /<svg/]) assert.match(report, part);
   await screenshot(page, "postmortem");
   const opened = await stage.open(t, /(#1z~[^"<]+)"[^>]*>Open the comparison/.exec(report)[1], { firstVisit: true });
-  await bar(opened, "slow stripe ×10, 5–25 s").waitFor();
-  await opened.locator(".comparison tr.better", { hasText: "Goodput" }).waitFor();
+  await computed(bar(opened, "slow stripe ×10, 5–25 s"));
+  await computed(opened.locator(".comparison tr.better", { hasText: "Goodput" }));
   await opened.getByRole("button", { name: "Edit this design" }).click();
   await opened.locator(".tiles").waitFor();
   assert.equal(await opened.locator(".pinned-run, .fault-bar").count(), 2);
