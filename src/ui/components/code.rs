@@ -90,13 +90,13 @@ fn parse_command(name: &str, argument: String) -> Option<Action> {
     }))
 }
 
-/// Switches between the workspace and all controls. Renders nothing unless the scenario has code.
+/// Switches between the workspace and the tools. Renders nothing unless the scenario has code.
 #[component]
 pub fn WorkspaceSwitch() -> Html {
     let session = use_session_handle();
     let is_coding = use_selector(Player::is_coding);
     let is_offered = use_selector(|player| player.has_code() && player.editor().is_none() && !player.is_guided());
-    let text = if is_coding { "All controls" } else { "Workspace" };
+    let text = if is_coding { "Tools" } else { "Workspace" };
     let onclick = session.callback(Action::Code(CodeAction::Focus(!is_coding)));
     html! { if is_offered { <Button id="workspace" class="command" {text} {onclick} /> } }
 }
