@@ -75,7 +75,8 @@ pub struct Expectation {
     pub what: String,
     /// The metric, such as `sojourn` or `wait at servers`, or a derived quantity such as `in system`.
     pub measure: String,
-    /// The statistic: mean, variance, sd, cv, cv2, p50, p99.9, max, min, count, sum, rate, above, lag1 or order.
+    /// The statistic: mean, variance, sd, cv, cv2, p50, p99.9, max, min, count, sum, rate, sum per second, above,
+    /// lag1 (the autocorrelation) or order (the members of a group that receive the first messages).
     #[serde(default = "default_stat")]
     pub stat: String,
     /// The threshold for `stat = "above"`.
