@@ -3,10 +3,12 @@
 mod attempts;
 mod blind;
 mod contact_sheet;
+mod controls;
 mod film;
 mod filmstrip;
 mod legibility;
 mod names;
+mod near_misses;
 mod picture;
 pub(super) mod runs;
 mod screen;
@@ -38,7 +40,7 @@ pub struct Args {
     /// The runs per step. They differ in the seed and in how long the reader waits before acting
     #[arg(long, value_name = "N", default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..=1000))]
     runs: u32,
-    /// The random attempts at each challenge, besides the midpoints, the extremes and the single actions
+    /// The random attempts at each challenge, besides the midpoints, the extremes and the single actions. 0 also skips the near misses
     #[arg(long, value_name = "N", default_value_t = 40, value_parser = clap::value_parser!(u32).range(0..=10_000))]
     blind: u32,
     /// Do not check the held pictures on a laptop and a phone
@@ -144,6 +146,9 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         }
         runs::check(&document, index, args.runs, &mut findings);
         blind::check(&document, index, args.blind, &mut findings);
+        if args.blind > 0 {
+            near_misses::check(&document, index, &mut findings);
+        }
         style::check_step(&document, index, &mut findings);
         out.line(format_args!("{}. {}", index + 1, step.title))?;
         failures += findings.print(args.strict, out)?;

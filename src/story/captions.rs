@@ -119,6 +119,8 @@ pub(super) struct Experiment<'a> {
     pub step: Option<&'a LessonStep>,
     /// Whether the actions are exactly those of the step's script.
     pub is_as_scripted: bool,
+    /// Whether the run has the result that the step explains.
+    pub is_solved: bool,
     /// The latest moment that can be held.
     pub horizon: Time,
     /// Whether the step holds that moment, whatever the last event is.
@@ -131,6 +133,11 @@ pub(super) struct Experiment<'a> {
 impl<'a> Experiment<'a> {
     fn story(&self) -> Option<&'a StepStory> {
         self.step?.story.as_ref()
+    }
+
+    /// Returns whether a sentence with this `solved` key is true of the run.
+    fn admits(&self, solved: Option<bool>) -> bool {
+        solved.is_none_or(|solved| solved == self.is_solved)
     }
 }
 

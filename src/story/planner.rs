@@ -347,7 +347,16 @@ impl Planner {
             let has_script = step.is_some_and(|step| step.action.is_some());
             let is_as_scripted = has_script && experiment.is_some_and(|own| own.other_actions().is_empty());
             let holds_horizon = rule.is_some() && story.is_hold_found;
-            Focus::Experiment(captions::Experiment { step, is_as_scripted, horizon, holds_horizon, arrows, is_crowded })
+            let is_solved = experiment.and_then(Experiment::outcome).is_some_and(|outcome| outcome.is_expected);
+            Focus::Experiment(captions::Experiment {
+                step,
+                is_as_scripted,
+                is_solved,
+                horizon,
+                holds_horizon,
+                arrows,
+                is_crowded,
+            })
         } else {
             Focus::Nothing
         };

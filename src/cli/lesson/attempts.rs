@@ -84,7 +84,7 @@ impl Attempt {
     }
 }
 
-fn skip_to_result(player: &mut Player) -> Option<()> {
+pub fn skip_to_result(player: &mut Player) -> Option<()> {
     player.dispatch(Action::Story(StoryAction::SkipToResult));
     for _ in 0..MAX_FRAMES {
         player.frame(1.0);

@@ -2,12 +2,13 @@
 
 use std::rc::Rc;
 
-use crate::player::{Action, ParameterModel, Player, Slider, guide_parameters};
+use crate::player::{Action, Player, guide_parameters};
 use crate::scenario::{Document, LessonTool, SimAction};
-use crate::sim::{FieldKind, Micros, RngPurpose, RngStream, Time, Value};
+use crate::sim::{Micros, RngPurpose, RngStream, Time};
 use crate::timeline::{StepStart, Trials};
 
 use super::Findings;
+use super::controls::{Control, Settings, describe};
 use super::runs::{outcome, play_fix};
 use super::screen::{enter, offered_actions};
 
@@ -20,8 +21,6 @@ const MAX_GAP_SECONDS: f64 = 4.0;
 const FINAL_SECONDS: f64 = 20.0;
 /// The winning first moves that are listed.
 const MAX_LISTED: usize = 3;
-
-type Settings = Vec<(String, Value)>;
 
 /// A description of an attempt, and whether it solved the challenge.
 type Attempt = (String, bool);
@@ -71,44 +70,15 @@ fn report(first: &[Attempt], random: &[Attempt], findings: &mut Findings) {
     }
 }
 
-/// A parameter with every value that its control offers, in order.
-struct Control {
-    name: String,
-    values: Vec<Value>,
-    is_slider: bool,
-}
-
-impl Control {
-    fn new(document: &Document, model: &ParameterModel) -> Option<Control> {
-        let slider = Slider::of(model.field.kind, model.range);
-        let values = match (model.field.kind, slider) {
-            (_, Some(slider)) => (0..=slider.last()).map(|notch| slider.value(notch)).collect(),
-            (FieldKind::Choice(names), _) => names.iter().map(Value::text).collect(),
-            (FieldKind::Flag, _) => vec![Value::Flag(false), Value::Flag(true)],
-            _ => return None,
-        };
-        Some(Control { name: document.dials[model.place].name.clone(), values, is_slider: slider.is_some() })
-    }
-
-    /// Returns its setting at a position from 0 to 1.
-    fn at(&self, position: f64) -> (String, Value) {
-        (self.name.clone(), self.values[((self.values.len() - 1) as f64 * position) as usize].clone())
-    }
-
-    fn pick(&self, rng: &mut RngStream) -> (String, Value) {
-        (self.name.clone(), self.values[rng.below(self.values.len() as u64) as usize].clone())
-    }
-}
-
 /// Returns the sliders at their midpoints and at their ends, together and alone, and each other choice alone.
 fn obvious_settings(controls: &[Control]) -> Vec<Settings> {
-    let sliders = || controls.iter().filter(|control| control.is_slider);
+    let sliders = || controls.iter().filter(|control| control.slider.is_some());
     let mut moves: Vec<Settings> = Vec::new();
     for position in [0.5, 0.0, 1.0] {
         moves.push(sliders().map(|control| control.at(position)).collect());
         moves.extend(sliders().map(|control| vec![control.at(position)]));
     }
-    for control in controls.iter().filter(|control| !control.is_slider) {
+    for control in controls.iter().filter(|control| control.slider.is_none()) {
         moves.extend(control.values.iter().map(|value| vec![(control.name.clone(), value.clone())]));
     }
     let mut distinct: Vec<Settings> = Vec::new();
@@ -131,8 +101,7 @@ fn try_fix(document: &Rc<Document>, index: usize, settings: &Settings) -> Attemp
         }
         trials.have_all_passed()
     });
-    let parts: Vec<String> = settings.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-    (parts.join(", "), wins)
+    (describe(settings), wins)
 }
 
 /// Performs one action as soon as the step lets the reader act.

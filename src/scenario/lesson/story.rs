@@ -113,6 +113,8 @@ schema! {
         pub at: Option<String> [silent],
         /// Whether it reports something that went wrong.
         pub fault: bool [silent],
+        /// Shows it only if the challenge is solved in this run (`true`), or only if it is not (`false`).
+        pub solved: Option<bool> [silent],
     }
 }
 
@@ -134,6 +136,8 @@ schema! {
         /// The sentence, without a full stop. `{from}` and `{to}` are the names of its ends, and `{label}` is what it
         /// carries, in quotation marks.
         pub text: String,
+        /// Shows it only if the challenge is solved in this run (`true`), or only if it is not (`false`).
+        pub solved: Option<bool> [silent],
     }
 }
 

@@ -107,6 +107,7 @@ impl<'a> Writer<'a> {
 
     pub(super) fn add_incidents(&mut self, story: &Story, experiment: &Experiment) {
         let mut incidents = self.incidents(story);
+        incidents.retain(|incident| experiment.admits(incident.solved));
         if experiment.step.is_none() {
             incidents.retain(|incident| incident.kind != IncidentKind::Declared);
         }

@@ -179,6 +179,9 @@ impl Writer<'_> {
         let Some(story) = experiment.story() else { return };
         for (arrow, index) in story.arrows.iter().zip(&experiment.arrows) {
             let Some(index) = *index else { continue };
+            if !experiment.admits(arrow.solved) {
+                continue;
+            }
             let hop = &hops[index];
             let alike: Vec<&Hop> =
                 hops[index..].iter().filter(|other| other.is_subject_of(arrow, self.world)).collect();

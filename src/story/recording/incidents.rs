@@ -46,6 +46,8 @@ pub(crate) struct Incident {
     pub name: std::rc::Rc<str>,
     pub text: String,
     pub is_fault: bool,
+    /// The outcome of the challenge that a sentence of the step claims.
+    pub solved: Option<bool>,
 }
 
 impl Incident {
@@ -98,6 +100,7 @@ impl Recording {
             name: caption.text.as_str().into(),
             text: tr!("{}", caption.text).replace("{node}", &tr!("{}", world.name(node))),
             is_fault: caption.fault,
+            solved: caption.solved,
         });
     }
 
@@ -133,6 +136,7 @@ impl Recording {
             kind,
             name: name.into(),
             is_fault: kind == IncidentKind::Fault,
+            solved: None,
             text,
         });
     }
@@ -151,6 +155,7 @@ impl Recording {
             record,
             kind: IncidentKind::Violation,
             is_fault: true,
+            solved: None,
             name,
             text,
         });
@@ -184,6 +189,7 @@ impl Recording {
             record: first.id,
             kind,
             is_fault: is_fault(&first.what),
+            solved: None,
             name: kind_name(&first.what).into(),
             text,
         };

@@ -171,6 +171,23 @@ fn the_check_reports_a_step_that_is_untrue() {
 }
 
 #[test]
+fn a_near_miss_must_not_get_the_last_sentence_of_the_solution() {
+    let check = |key: &str| {
+        let caption = format!("{{ when.after = \"2900ms\", text = \"All is well\"{key} }}");
+        let others = "{ when.after = \"2100ms\", text = \"Clients wait\" }";
+        let lesson = format!("{LESSON}story.actions = [\"A crash\"]\nstory.captions = [{others}, {caption}]\n");
+        run_with_stdin(&["lesson", "-", "--step", "3", "--runs", "1", "--blind", "1", "--no-pictures"], &lesson).text()
+    };
+    let report = check("");
+    assert!(report.contains("retries = 0 fails, but gets the solution's last sentence"), "{report}");
+    for (key, place) in [(", solved = true", "evidence:"), (", solved = false", "near miss (retries = 0):")] {
+        let report = check(key);
+        let lines: Vec<&str> = report.lines().filter(|line| line.contains("All is well")).collect();
+        assert!(matches!(lines[..], [line] if line.contains(place)), "{report}");
+    }
+}
+
+#[test]
 fn a_mistake_in_a_step_is_reported_with_its_place() {
     let problem = |from: &str, to: &str| {
         let problems = Document::from_toml(&LESSON.replace(from, to)).expect_err(to);
