@@ -53,6 +53,8 @@ pub use host::status::{EmbedMark, EmbedStatus};
 pub(crate) use import::FetchedCatalog;
 #[cfg(target_arch = "wasm32")]
 pub(crate) use import::{FetchResult, describe_errors};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use panels::attempts::goal_plots;
 pub use panels::branches::{BranchRow, branch_rows};
 pub use panels::breakpoints::breakpoint_choices;
 pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};

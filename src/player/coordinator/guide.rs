@@ -12,6 +12,9 @@ use crate::timeline::{Cursor, Moment, ScriptRunner, StepStart};
 
 use super::{Player, RunState};
 
+/// The most earlier tests of a fix that are plotted.
+const MAX_EARLIER_TESTS: usize = 7;
+
 /// Where the reader is in the open step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepPhase {
@@ -39,12 +42,6 @@ impl Player {
     pub(crate) fn screen(&self) -> Option<&Screen> {
         static CANVAS_ONLY: Screen = Screen::EMPTY;
         self.guided_step().filter(|_| self.is_guided()).map(|step| step.screen.as_ref().unwrap_or(&CANVAS_ONLY))
-    }
-
-    /// Returns whether the reader is watching a solution or another person's run.
-    #[cfg(target_arch = "wasm32")]
-    pub(crate) fn is_watching_attempt(&self) -> bool {
-        self.guide.attempt.is_watching
     }
 
     /// Returns one link for each line on the canvas, if the open step has a tool for links.
@@ -179,9 +176,13 @@ impl Player {
 
     /// Enters the open step again. The hints stay open.
     fn reenter_step(&mut self, seed: Option<u64>, changes: &[(String, Value)]) -> bool {
-        let Attempt { hint_count, mut earlier_tests, .. } = self.guide.attempt;
-        if self.has_outcome() && self.guided_step().is_some_and(LessonStep::is_fix) {
-            earlier_tests += 1;
+        let hint_count = self.guide.attempt.hint_count;
+        let mut earlier_tests = std::mem::take(&mut self.guide.attempt.earlier_tests);
+        if let Some(test) = self.timeline.run().experiment().filter(|experiment| experiment.step().is_fix()) {
+            earlier_tests.extend(test.counted_outcome().cloned());
+        }
+        if earlier_tests.len() > MAX_EARLIER_TESTS {
+            earlier_tests.remove(0);
         }
         let has_entered = self.enter_step(self.lesson.step(), seed, changes);
         self.guide.attempt.hint_count = hint_count;

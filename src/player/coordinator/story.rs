@@ -33,7 +33,7 @@ impl Player {
             relays: self.viewport.relays().to_vec(),
             titles,
             subject: self.viewport.subject(),
-            is_repeat: matches!(goal, Goal::Experiment(_)) && self.guide.attempt.earlier_tests > 0,
+            is_repeat: matches!(goal, Goal::Experiment(_)) && !self.guide.attempt.earlier_tests.is_empty(),
         }
     }
 

@@ -173,8 +173,15 @@ fn result(player: &Player, experiment: &Experiment, outcome: &Outcome) -> Result
 #[cfg(any(target_arch = "wasm32", test))]
 pub(crate) fn missed_goals(player: &Player) -> Vec<String> {
     let Some(experiment) = player.timeline().run().experiment() else { return Vec::new() };
+    let Some(outcome) = experiment.counted_outcome() else { return Vec::new() };
+    let step = experiment.step();
+    let goals = crate::player::queries::goals::goals(step, outcome);
+    // With one goal, the list would only repeat the question and the result.
+    if goals.len() == 1 && step.result.as_ref().is_some_and(|result| !result.otherwise.is_empty()) {
+        return Vec::new();
+    }
     let mut missed = Vec::new();
-    for goal in crate::player::queries::goals::goals(experiment).into_iter().filter(|goal| !goal.is_met) {
+    for goal in goals.into_iter().filter(|goal| !goal.is_met) {
         let (label, value) = (goal.label, goal.value);
         missed.push(tr!("{label}: {value} (goal: {})", goal.target));
     }

@@ -3,6 +3,8 @@
 //! A model is a small value that implements `PartialEq`, so the UI can skip rendering a panel that has not changed.
 
 mod activity;
+#[cfg(any(target_arch = "wasm32", test))]
+pub mod attempts;
 pub mod branches;
 pub mod breakpoints;
 pub mod charts;

@@ -1,6 +1,6 @@
 //! The reader's way through a guided lesson. What the reader did to the run, and what came of it, is in the run itself.
 
-use crate::scenario::{Experiment, LessonStep, SimAction};
+use crate::scenario::{Experiment, LessonStep, Outcome, SimAction};
 use crate::sim::Time;
 use crate::timeline::{ScriptRunner, Timeline, Trials};
 
@@ -23,8 +23,8 @@ pub struct Guide {
 pub struct Attempt {
     pub guess: Option<usize>,
     pub hint_count: usize,
-    /// The number of tests of a fix that the reader has watched to the end in this step.
-    pub earlier_tests: usize,
+    /// The latest tests of a fix that the reader has watched to the end in this step.
+    pub earlier_tests: Vec<Outcome>,
     pub runner: ScriptRunner,
     /// When the step pauses the run for the reader's action.
     pub pause_at: Option<Time>,

@@ -2,7 +2,7 @@
 
 use crate::model::names::Vocabulary;
 use crate::scenario::lesson::{comparison, conjuncts};
-use crate::scenario::{Experiment, LessonStep, Measurement};
+use crate::scenario::{LessonStep, Measurement, Outcome};
 use crate::trace::Stat;
 
 use super::metrics::stat_name;
@@ -14,29 +14,45 @@ pub struct Goal {
     /// For example, `< 5%`.
     pub target: String,
     pub is_met: bool,
+    /// The value as a number, or NaN if it has none.
+    pub number: f64,
+    /// The numbers in the target.
+    pub limits: Vec<f64>,
 }
 
-/// Returns each goal of a finished challenge with its measured value, unless the attempt does not count.
-pub fn goals(experiment: &Experiment) -> Vec<Goal> {
-    let (step, mut goals) = (experiment.step(), Vec::<Goal>::new());
-    let counted = step.challenge.as_ref().zip(experiment.outcome()).filter(|_| experiment.other_actions().is_empty());
-    let Some((challenge, outcome)) = counted else { return goals };
-    for part in conjuncts(&challenge.goal) {
-        let is_met = outcome.satisfies(part);
-        let (label, value, target) = match comparison(part) {
-            Some((left, operator, right)) => (label(step, left), outcome.quantity(left).text(), bound(operator, right)),
-            None => (tr!("Goal"), String::new(), part.to_owned()),
-        };
+/// Returns each goal of a challenge with its measured value.
+pub fn goals(step: &LessonStep, outcome: &Outcome) -> Vec<Goal> {
+    let mut goals: Vec<Goal> = Vec::new();
+    for part in step.challenge.iter().flat_map(|challenge| conjuncts(&challenge.goal)) {
+        let goal = measure(part, step, outcome);
         // The two ends of a range are one goal.
-        match goals.iter_mut().find(|other| other.label == label) {
-            Some(goal) => {
-                goal.target = format!("{}, {target}", goal.target);
-                goal.is_met &= is_met;
+        match goals.iter_mut().find(|other| other.label == goal.label) {
+            Some(range) => {
+                range.target = format!("{}, {}", range.target, goal.target);
+                range.is_met &= goal.is_met;
+                range.limits.extend(goal.limits);
             }
-            None => goals.push(Goal { label, value, target, is_met }),
+            None => goals.push(goal),
         }
     }
     goals
+}
+
+fn measure(expression: &str, step: &LessonStep, outcome: &Outcome) -> Goal {
+    let is_met = outcome.satisfies(expression);
+    let Some((left, operator, right)) = comparison(expression) else {
+        let target = expression.to_owned();
+        return Goal { label: tr!("Goal"), value: String::new(), target, is_met, number: f64::NAN, limits: Vec::new() };
+    };
+    let quantity = outcome.quantity(left);
+    Goal {
+        label: label(step, left),
+        value: quantity.text(),
+        target: bound(operator, right),
+        is_met,
+        number: quantity.number(),
+        limits: vec![outcome.quantity(right).number()],
+    }
 }
 
 /// Formats the right part of a comparison. Its number is not rounded, because a near miss would read as a hit.

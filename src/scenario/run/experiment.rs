@@ -23,7 +23,7 @@ const GOAL_INTERVAL: Micros = Micros::ms(50);
 const MAX_OTHER_ACTIONS: usize = 3;
 
 /// How an experiment ended.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Outcome {
     pub at: Time,
     pub values: Values,
@@ -118,6 +118,11 @@ impl Experiment {
 
     pub fn outcome(&self) -> Option<&Outcome> {
         self.outcome.as_deref()
+    }
+
+    /// Returns the outcome, unless the reader took an action that the step does not allow.
+    pub fn counted_outcome(&self) -> Option<&Outcome> {
+        if self.other_actions().is_empty() { self.outcome() } else { None }
     }
 
     /// Returns the time of the result, if it is known in advance.

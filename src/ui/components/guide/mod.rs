@@ -1,5 +1,6 @@
 //! The guided lesson: its header, the open step, and the evidence beside the canvas.
 
+mod attempts;
 mod causes;
 mod challenge;
 mod evidence;
@@ -18,6 +19,7 @@ use crate::ui::browser::dom;
 use crate::ui::hooks::{NARROW, use_language, use_media_query, use_selector, use_session, use_session_handle};
 
 use super::widgets::{Button, Parameters, Prose};
+use attempts::Attempts;
 use causes::Causes;
 use challenge::{ActionCount, Hints};
 pub use evidence::Evidence;
@@ -46,8 +48,6 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
     let parameters = guide_parameters(&player);
     let is_solved = model.result.as_ref().is_some_and(|result| result.is_expected);
     let is_trying = step.challenge.is_some() && !is_solved;
-    // The controls are the only place that shows the values of a solution.
-    let is_shown_solution = step.is_fix() && player.is_watching_attempt();
     let wrong_guess = model.result.as_ref().and_then(|result| Some((result, step.answers.get(result.wrong_guess?)?)));
     let is_on_canvas = !is_narrow && model.anchor.is_some_and(|anchor| is_button_below(&player, anchor).is_some());
     let has_button = match model.phase {
@@ -73,7 +73,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                     if let Some(result) = &model.result { <Outcome result={result.clone()} is_challenge={step.challenge.is_some()} /> }
                     if let Some((result, answer)) = wrong_guess { <WrongGuess answer={answer.clone()} result={result.clone()} /> }
                 </div>
-                if !parameters.is_empty() && (model.result.is_none() || is_trying || is_shown_solution) {
+                if !parameters.is_empty() && (model.result.is_none() || is_trying || step.is_fix()) {
                     <div class="dials"><Parameters models={parameters} /></div>
                 }
                 <div class="acting">
@@ -89,6 +89,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                     <ActionCount />
                     <Hints open={model.hint_count} />
                 }
+                if step.is_fix() { <Attempts /> }
                 if let Some(variant) = step_comparison(&player).filter(|_| (is_solved || step.result.is_none()) && !is_alone) {
                     <Button
                         id="compare-step"
@@ -98,7 +99,7 @@ pub fn GuidedStep(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
                     />
                 }
                 if model.result.is_some() { <Causes /> }
-                if !step.takeaways.is_empty() { <Summary /> }
+                if !step.takeaways.is_empty() { <Summary {is_alone} /> }
             </div>
             <StepFooter {is_alone} />
         </div>

@@ -2,14 +2,17 @@
 
 use yew::prelude::*;
 
-use crate::player::{Player, parse_markup};
+use crate::player::{Action, GuideAction, Player, parse_markup};
 use crate::scenario::{Term, paper};
 use crate::ui::components::lesson::Simplifications;
-use crate::ui::components::widgets::Prose;
-use crate::ui::hooks::{definition, use_definitions, use_document, use_language, use_selector};
+use crate::ui::components::widgets::{Button, Prose};
+use crate::ui::hooks::{definition, use_definitions, use_document, use_language, use_selector, use_session_handle};
+
+use super::GuidedStepProps;
 
 #[component]
-pub fn Summary() -> Html {
+pub fn Summary(&GuidedStepProps { is_alone }: &GuidedStepProps) -> Html {
+    let session = use_session_handle();
     let lang = use_language();
     let document = use_document();
     let takeaways =
@@ -23,6 +26,9 @@ pub fn Summary() -> Html {
             <ul class="takeaways">
                 for takeaway in takeaways { <li><Prose parts={parse_markup(takeaway)} /></li> }
             </ul>
+            if document.playground.is_some() && !is_alone {
+                <Button class="aside" text="Break it yourself, and try the remedies" onclick={session.callback(Action::Guide(GuideAction::Play))} />
+            }
             if let Some(paper) = paper(&document.name) {
                 <p class="paper">
                     { lang.text("Read next: ") }
