@@ -263,6 +263,11 @@ impl DisplayList {
                 }
             }
         }
-        node.1.or(link.1)
+        // A card is large enough to tap, and its margin would cover the short links between cards.
+        let is_beside = |card: &CardFrame| {
+            let is_outside = (x - card.at.x).abs() > card.half_size.x || (y - card.at.y).abs() > card.half_size.y;
+            is_outside && node.1 == Some(Target::Node(card.node))
+        };
+        if self.cards.iter().any(is_beside) { link.1.or(node.1) } else { node.1.or(link.1) }
     }
 }

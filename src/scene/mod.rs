@@ -63,7 +63,6 @@ mod tests;
 pub(crate) use crate::model::Icon;
 pub(crate) use display_list::{CardFrame, ChipPlace};
 pub use display_list::{DisplayList, Dot, Hit, HitArea, Mark, Target};
-pub(crate) use evidence::draw_number;
 pub(crate) use fit::node_radius;
 pub(crate) use footer::footer_height;
 pub use geometry::{Point, bezier, clamp};

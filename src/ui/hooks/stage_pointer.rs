@@ -221,7 +221,7 @@ impl StageInput {
     fn hit(&self, point: Point, touch: bool) -> Option<Target> {
         let player = self.session.player();
         let is_drawing = self.stage.tool().is_some() || player.view().wire.is_some() || player.is_designing();
-        let skip_messages = is_drawing || player.is_in_play();
+        let skip_messages = is_drawing || player.is_in_play() || !player.links_with_tools().is_empty();
         self.renderer.hit_stage(point, touch, skip_messages)
     }
 

@@ -1,13 +1,12 @@
 //! What a lesson step points out on a plot: its numbered events, its reference lines and its peak.
 
 use crate::model::state::{Plot, PlotMarks};
-use crate::scene::{Anchor, ColorRole, Dash, Pen, Point, draw_number};
+use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
 
 use super::painter::{Font, PanelPainter, Rect};
 use super::temporal::PlotFrame;
 
 const FONT: Font = Font { weight: 600, color: ColorRole::Text, ..Font::CAPTION };
-const NUMBER_RADIUS: f32 = 8.0;
 /// On a lower plot, an event's number would hide the data.
 const MIN_HEIGHT_WITH_NUMBER: f32 = 44.0;
 /// The distance from a label's middle to its line or point, in pixels.
@@ -47,13 +46,14 @@ pub(super) fn draw(painter: &mut PanelPainter, plot: &Plot, marks: &PlotMarks, f
     if let Some((at, is_fault)) = marks.events.last().filter(|(at, _)| (plot.from..=plot.to).contains(at)) {
         let x = frame.point((*at, 0.0)).x;
         let ends = [frame.area.y, frame.area.bottom()].map(|y| Point::new(x, y));
-        painter.layer.line(ends[0], ends[1], Pen::new(ColorRole::Focus, 1.25).alpha(150));
-        let places = [0.5, 0.2, 0.8]
-            .map(|share| Rect::centered_at(ends[0].mix(ends[1], share), 2.0 * NUMBER_RADIUS, 2.0 * NUMBER_RADIUS));
-        if frame.area.height >= MIN_HEIGHT_WITH_NUMBER
-            && let Some(place) = emptiest(painter, &places, &data)
-        {
-            draw_number(painter.layer, place.center(), NUMBER_RADIUS, marks.events.len(), *is_fault);
+        let color = if *is_fault { ColorRole::Warn } else { ColorRole::Focus };
+        painter.layer.line(ends[0], ends[1], Pen::new(color, 1.25).alpha(150));
+        if frame.area.height >= MIN_HEIGHT_WITH_NUMBER {
+            let text = tr!("event {}", marks.events.len());
+            let reach = FONT.width(&text) * 0.5 + 4.0;
+            let aside = if x - 2.0 * reach < frame.area.x { reach } else { -reach };
+            let places = [0.2, 0.5, 0.8].map(|share| ends[0].mix(ends[1], share).offset(aside, 0.0, 1.0));
+            place_label(painter, &text, &places, &data);
         }
     }
 }

@@ -40,7 +40,7 @@ fn MainSlider() -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let Some(model) = use_selector(main_slider) else { return Html::default() };
-    let value = lang.attr(&format_value(&model.field.value, model.field.unit));
+    let value = lang.attr(&format_value(&model.field));
     let (last, notch, title) = (model.slider.last(), model.slider.notch(&model.field.value), lang.attr(&model.title));
     let oninput = session.callback_with(move |event: InputEvent| {
         model.action(event.target_unchecked_into::<HtmlInputElement>().value_as_number() as u32)

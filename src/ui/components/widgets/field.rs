@@ -32,7 +32,7 @@ pub struct FieldProps {
 pub fn Field(FieldProps { model, title, onchange, range, path }: &FieldProps) -> Html {
     let lang = use_language();
     use_tooltips();
-    let formatted = format_value(&model.value, model.unit);
+    let formatted = format_value(model);
     let control = match (model.kind, &model.value) {
         (FieldKind::Flag, &Value::Flag(checked)) => html! {
             <input type="checkbox" {checked} onchange={onchange.reform(move |_| Value::Flag(!checked))} />
@@ -90,8 +90,11 @@ fn slider_control(slider: Slider, value: &Value, value_text: AttrValue, onchange
 }
 
 /// Formats a number or a duration. Checkboxes and lists show their value themselves.
-pub fn format_value(value: &Value, unit: &str) -> String {
+pub fn format_value(FieldModel { value, unit, kind, .. }: &FieldModel) -> String {
+    let is_fraction = unit.is_empty() && matches!(kind, FieldKind::Number { min: 0.0, max: 1.0 });
     match value {
+        // Without the rounding, 0.07 would read 7.000000000000001%.
+        Value::Number(share) if is_fraction => format!("{}%", PlainNumber(libm::round(share * 1e8) / 1e6)),
         // A rate reads "2/s", not "2 1/s".
         Value::Number(_) if unit.starts_with("1/") => format!("{value}{}", &unit[1..]),
         Value::Number(_) => tr!("{value} {unit}").trim().to_owned(),
