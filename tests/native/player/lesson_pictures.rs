@@ -1,10 +1,10 @@
 //! What the canvas, the charts and the panels show in lesson steps.
 
 use faultline::model::state::Widget;
-use faultline::player::{Action, ChartModel, Player, scenario_charts};
+use faultline::player::{Action, ChartModel, GuideAction, Player, scenario_charts};
 use faultline::scenario::{SimAction, builtin};
 use faultline::scene::{DisplayList, Hit, HitArea, Point, Target};
-use faultline::sim::{Dist, Micros};
+use faultline::sim::{Dist, Micros, Value};
 use faultline::views::ViewKind;
 
 use crate::shared::player::{kill, open, open_document, play_step, seek};
@@ -165,5 +165,57 @@ fn a_low_diagram_keeps_every_chip_and_name() {
                 );
             }
         }
+    }
+}
+
+#[test]
+fn a_finger_reaches_a_short_link_between_two_cards() {
+    let mut player = open_step("aircraft", 6);
+    player.dispatch(Action::Resize(390.0, 394.0));
+    let list = canvas(&mut player);
+    let ends = ["computer-1", "actuator-1"].map(|name| player.timeline().run().world.find(name).unwrap());
+    let [from, to] = ends.map(|id| player.node_position(id).unwrap());
+    let tap = |share: f32| {
+        let at = from.mix(to, share);
+        list.hit_node_or_link(at.x, at.y, true)
+    };
+    assert_eq!([0.4, 0.5, 0.6].map(tap), [Some(Target::Link(ends[0], ends[1])); 3]);
+    assert_eq!([0.2, 0.8].map(tap), ends.map(|id| Some(Target::Node(id))));
+}
+
+#[test]
+fn a_near_miss_does_not_narrate_success() {
+    for (name, step, settings, success) in [
+        ("cloud", 6, &[("hosts", 3.0), ("w", 2.0)][..], "The shop works"),
+        ("the-body", 6, &[("gain", 2500.0)], "Breathing reaches the range"),
+        ("scaling", 5, &[("max", 5.0)], "They keep up"),
+        ("telephone", 6, &[("alternate-routes", 1.0), ("trunk-reservation", 3.0)], "Enough calls"),
+        ("task-delegation", 5, &[("window", 4.0)], "The limit steers"),
+    ] {
+        assert_shows(&texts(&canvas(&mut finish_step(name, step))), &[success], &[]);
+        let mut player = open_step(name, step);
+        for (parameter, value) in settings {
+            let document = player.timeline().document().clone();
+            let (parameter, value) = document.parameter(parameter, &Value::Number(*value)).unwrap();
+            player.dispatch(Action::Turn(document.dials.iter().position(|other| other == parameter).unwrap(), value));
+        }
+        player.dispatch(Action::Guide(GuideAction::Act));
+        assert!(!play_step(&mut player, 0.1).is_expected, "{name}");
+        assert_shows(&texts(&canvas(&mut player)), &[], &[success]);
+    }
+}
+
+#[test]
+fn the_chat_lesson_numbers_the_action_first_whenever_it_comes() {
+    for frames in 0..12 {
+        let mut player = open_step("chat", 3);
+        for _ in 0..frames {
+            player.frame(0.05);
+        }
+        player.dispatch(Action::Guide(GuideAction::Act));
+        play_step(&mut player, 0.1);
+        let texts = texts(&canvas(&mut player));
+        let place = |start: &str| texts.iter().position(|text| text.starts_with(start)).expect(start);
+        assert!(place("server-1 freezes") < place("The supervisor checks"), "after {frames} frames");
     }
 }

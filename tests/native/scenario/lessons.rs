@@ -130,6 +130,13 @@ fn a_slider_has_every_value_that_a_fix_needs() {
 fn the_place_of_the_correct_answer_gives_nothing_away() {
     let documents: Vec<Document> = builtins().map(load_scenario).collect();
     let questions = || documents.iter().flat_map(steps).map(|step| &step.answers).filter(|answers| answers.len() > 1);
+    for options in 2..=4 {
+        let alike = || questions().filter(|answers| answers.len() == options);
+        for place in 0..options {
+            let share = alike().filter(|answers| answers[place].correct).count() as f64 / alike().count() as f64;
+            assert!((0.7..1.3).contains(&(share * options as f64)), "option {} of {options}: {share}", place + 1);
+        }
+    }
     let by_chance: f64 = questions().map(|answers| 1.0 / answers.len() as f64).sum();
     let first = questions().filter(|answers| answers[0].correct).count();
     let last = questions().filter(|answers| answers[answers.len() - 1].correct).count();
