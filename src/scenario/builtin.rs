@@ -123,6 +123,12 @@ impl Document {
     pub(crate) fn is_superseded(&self) -> bool {
         find_entry(&self.name).is_some_and(|entry| entry.earlier.contains(&self.revision))
     }
+
+    /// Returns whether this revision of an exercise passes without its earlier stages, and with unchecked properties.
+    pub(crate) fn is_graded_leniently(&self) -> bool {
+        let last_lenient = if self.name == "write-raft" { 2 } else { 1 };
+        self.is_superseded() && self.revision <= last_lenient
+    }
 }
 
 /// Returns the title of a built-in scenario, or an empty string for an unknown name.

@@ -37,7 +37,7 @@ impl SeedCheck {
         first_seed: u64,
         seeds: u32,
     ) -> Result<SeedCheck, Problem> {
-        let needs_every_check = !document.is_superseded();
+        let needs_every_check = !document.is_graded_leniently();
         let start = Moment { document, seed: first_seed, settings, acts: Vec::new(), cursor: Default::default() };
         Ok(SeedCheck { search: FaultSearch::over_seeds(&start, seeds)?, first_seed, needs_every_check, outcome: None })
     }

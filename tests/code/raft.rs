@@ -47,6 +47,14 @@ fn a_property_that_was_not_checked_is_not_listed_as_held_and_earns_nothing() {
     project.run("convert write-raft-replication --to json -o lab.json").success();
     assert_eq!(score_in("lab.json"), 0.0);
     assert_eq!(score_in("1~write-raft-replication.r~1.end"), 1.0, "a released revision is graded as before");
+    assert_eq!(score_in("1~write-raft-replication.r~2.end"), 0.0, "and so is one that needed every check");
+}
+
+#[test]
+fn an_earlier_revision_keeps_its_stages_and_its_checks() {
+    let project = Project::new(include_str!("course/lazy/raft-by-sleep.js"));
+    project.run("grade 1~write-raft-replication.r~2.end main.js --runs 1").expect(0, &["2 of 2 stages pass"]);
+    project.run("grade write-raft-replication main.js --runs 1").expect(0, &["Stage 2 of 2 does not pass"]);
 }
 
 #[test]

@@ -66,8 +66,9 @@ impl Assignment {
             return Err(CliError::new("--by-stage: expected an exercise that continues another, such as write-raft"));
         }
         // The earlier stages have seeds and faults that the last one lacks. A teacher's own scenario stands alone.
-        let is_current = matches!(moment.source(), DocumentSource::Builtin { .. }) && !moment.document.is_superseded();
-        if args.by_stage || has_stages && is_current && args.bin.is_none() && args.step.is_none() {
+        let needs_all_stages =
+            matches!(moment.source(), DocumentSource::Builtin { .. }) && !moment.document.is_graded_leniently();
+        if args.by_stage || has_stages && needs_all_stages && args.bin.is_none() && args.step.is_none() {
             let document = Rc::new(moment.document.with_settings(&moment.settings)?);
             super::exercise::stages(&document)?;
             let task = Task::Stages { first_seed: args.seed, runs: args.runs, by_stage: args.by_stage };

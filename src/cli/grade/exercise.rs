@@ -44,8 +44,9 @@ pub fn grade_script(start: Moment, seeds: Seeds, threads: u16) -> Result<Mark, C
 pub fn stages(last: &Document) -> Result<Vec<Document>, CliError> {
     let mut stages = vec![last.clone()];
     while let Some(previous) = stages[0].exercise.as_ref().and_then(|exercise| exercise.continues.as_ref()) {
-        // Every earlier revision of a stage was released with the first revision of those before it.
-        stages.insert(0, if last.is_superseded() { builtin_revision(previous, 1)? } else { builtin(previous)? });
+        // An earlier revision keeps the stages that it was released with.
+        let revision = if last.is_graded_leniently() { 1 } else { 2 };
+        stages.insert(0, if last.is_superseded() { builtin_revision(previous, revision)? } else { builtin(previous)? });
     }
     Ok(stages)
 }
@@ -93,7 +94,9 @@ pub fn grade_executable(document: &Document, path: &Path, seeds: Seeds, replay_p
 
 fn mark_of(result: &TestResult) -> Mark {
     let status = match result.exit() {
-        Exit::Success if !result.unchecked().is_empty() && !result.start.document.is_superseded() => Status::Failed,
+        Exit::Success if !result.unchecked().is_empty() && !result.start.document.is_graded_leniently() => {
+            Status::Failed
+        }
         Exit::Success => Status::Passed,
         Exit::Violated => Status::Failed,
         Exit::Inconclusive => Status::Inconclusive,

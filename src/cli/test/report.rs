@@ -111,7 +111,7 @@ impl TestResult {
                 format!("PASSED: every property held in {runs} ({}).", self.held().join(", "))
             }
             None => {
-                let credit = if self.start.document.is_superseded() { "" } else { ", so this earns no credit" };
+                let credit = if self.start.document.is_graded_leniently() { "" } else { ", so this earns no credit" };
                 format!(
                     "INCOMPLETE: {} held in {runs}, but not every property was checked{credit}.",
                     self.held().join(", ")

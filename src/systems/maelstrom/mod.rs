@@ -79,6 +79,8 @@ pub(super) const SYSTEM: System = System {
         checks::leadership::CHECK,
         checks::local_reads::CHECK,
         checks::leader::REACHABLE,
+        checks::evidence::WITH_COMMITS,
+        checks::convergence::CHECK,
     ],
     view: state::VIEW,
     ..System::EMPTY

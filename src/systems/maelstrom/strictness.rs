@@ -17,7 +17,9 @@ pub(crate) fn what_maelstrom_does(
     Some(match kind.name() {
         "missing-in-reply-to" => "its clients ignore a message that is not a reply",
         "uncommitted-offset" | "lost-commit" => "it does not check the listed offsets",
-        "invisible-write" => "its weak models allow a store that does not replicate",
+        "invisible-write" | "discarded-write" | "divergent-reads" => {
+            "its weak models allow a store that does not replicate"
+        }
         "failed-operation-visible" => "it may not notice such a value",
         "final-read-unanswered" => "it may judge by the other nodes' reads",
         "fractured-read" => "it does not look for fractured reads",

@@ -9,11 +9,12 @@ use crate::systems::maelstrom::json::has_number;
 use crate::systems::maelstrom::workload::{Completion, Outcome, Reply, Request, WorkloadEvent};
 
 use super::exchanges::Exchanges;
-use super::reports::{NO_REPORTS, Report, is_running_program, majority, violation_at};
+use super::reports::{Leaders, NO_REPORTS, Report, is_running_program, majority, violation_at};
 
 const UNELECTED_LEADER: ViolationKind = ViolationKind::new("unelected-leader");
 const UNREPLICATED_WRITE: ViolationKind = ViolationKind::new("unreplicated-write");
 const UNAPPLIED_WRITE: ViolationKind = ViolationKind::new("unapplied-write");
+const EARLY_APPLY: ViolationKind = ViolationKind::new("early-apply");
 const UNREPORTED_LEADER: ViolationKind = ViolationKind::new("unreported-leader");
 
 /// The time that a follower has to apply an entry, once a later one has been committed.
@@ -28,6 +29,13 @@ pub(crate) const CHECK: CheckKind = CheckKind {
     make: || Box::<Evidence>::default(),
 };
 
+pub(crate) const WITH_COMMITS: CheckKind = CheckKind {
+    name: "raft-commit-evidence",
+    promise: "A majority has answered each leader before it reports, and has applied each acknowledged write. A leader applies a write only after a round trip.",
+    make: || Box::new(Evidence { checks_commits: true, ..Evidence::default() }),
+    ..CHECK
+};
+
 /// The first report of an index.
 #[derive(Clone)]
 struct Entry {
@@ -35,6 +43,8 @@ struct Entry {
     term: i64,
     json: Rc<str>,
     reported: RecordId,
+    /// A request that was sent after this record was not yet known to be replicated.
+    replicated_until: RecordId,
     /// One bit for each node that has reported it.
     nodes: u64,
 }
@@ -52,6 +62,8 @@ struct Write {
 
 #[derive(Clone, Default)]
 struct Evidence {
+    checks_commits: bool,
+    leaders: Leaders,
     exchanges: Exchanges,
     terms: Vec<i64>,
     /// By index.
@@ -78,6 +90,10 @@ impl Write {
 }
 
 impl Evidence {
+    fn kind(&self) -> CheckKind {
+        if self.checks_commits { WITH_COMMITS } else { CHECK }
+    }
+
     fn has_reports(&self) -> bool {
         !self.terms.is_empty() || !self.entries.is_empty()
     }
@@ -167,12 +183,22 @@ impl Evidence {
             let problem = tr!("Its entry is from term {term}, but no node reported that it led that term.");
             return write.violation(UNREPORTED_LEADER, &problem, world);
         }
+        // Values repeat, so any entry that holds them may be this write's.
+        let is_committed = |entry: &Entry| holds_it(entry) && entry.replicated_until >= write.records[0];
+        if self.checks_commits && needed > 1 && !self.entries[position..].iter().any(is_committed) {
+            let problem = tr!(
+                "The leader reported that it applied the entry before any peer had acknowledged it. Apply an entry only once a majority has stored it (§5.3)."
+            );
+            return write.violation(EARLY_APPLY, &problem, world);
+        }
         Ok(())
     }
 
     fn check(&mut self, record: &Record, world: &World) -> Checked {
         self.exchanges.observe(record, world);
-        match (&record.what, Report::of(record)) {
+        let report = Report::of(record);
+        self.leaders.observe(record, report.as_ref());
+        match (&record.what, report) {
             (RecordKind::Fact(Event::Workload(WorkloadEvent::Invoked(operation))), _) => {
                 self.pending.push((operation.id(), RecordId(record.id.0 + 1)));
             }
@@ -182,7 +208,17 @@ impl Evidence {
             (RecordKind::Fact(Event::Workload(WorkloadEvent::Finished)), _) => return self.on_finished(world),
             (_, Some(Report::Leader { term, .. })) => return self.on_leader(term, record, world),
             (_, Some(Report::Applied { index, entry_term: term, entry: json, .. })) => {
-                self.on_applied(Entry { index, term, json, reported: record.id, nodes: bit_of(record.node) });
+                // A follower needs no round trip: with the leader, it can be a majority.
+                let is_leader = self.leaders.latest.is_some_and(|(_, leader)| leader == Some(record.node));
+                let replicated_until = if is_leader { self.exchanges.last_answered } else { record.id };
+                self.on_applied(Entry {
+                    index,
+                    term,
+                    json,
+                    reported: record.id,
+                    replicated_until,
+                    nodes: bit_of(record.node),
+                });
             }
             _ => {}
         }
@@ -192,11 +228,11 @@ impl Evidence {
 
 impl Check for Evidence {
     fn name(&self) -> &str {
-        CHECK.name
+        self.kind().name
     }
 
     fn promise(&self) -> &str {
-        CHECK.promise
+        self.kind().promise
     }
 
     fn events(&self) -> &'static [&'static str] {
@@ -211,7 +247,7 @@ impl Check for Evidence {
         if evidence.is_empty() {
             evidence.extend([record.cause, record.id]);
         }
-        violations.push(violation_at(record, CHECK.name, kind, text, evidence));
+        violations.push(violation_at(record, self.kind().name, kind, text, evidence));
         self.is_violated = true;
     }
 

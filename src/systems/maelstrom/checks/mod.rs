@@ -5,6 +5,7 @@ mod activity;
 mod causes;
 pub(super) mod commit_rule;
 pub(super) mod commits;
+pub(super) mod convergence;
 pub(super) mod counter;
 mod deliveries;
 mod dependencies;

@@ -93,7 +93,8 @@ impl Env<'_> {
 
     /// Returns whether the nodes have had at least half of the recovery period without a fault or an overdue message.
     pub fn has_recovered(&self) -> bool {
-        let midpoint = Time::ZERO + self.config.time_limit + self.config.recovery.scaled(500);
+        let midpoint =
+            Time::ZERO + self.config.time_limit + self.config.grace_period + self.config.recovery.scaled(500);
         self.faults.is_healthy_since(midpoint) && self.world.flights().all(|flight| flight.sent >= midpoint)
     }
 

@@ -93,6 +93,7 @@ pub(crate) struct Clients {
     logs: Logs,
     pub meter: Meter,
     final_successes: SkipIfDefault<u32>,
+    /// Once the clients have stopped, it includes the grace period.
     overtime: SkipIfDefault<Micros>,
 }
 
@@ -321,6 +322,7 @@ impl Component for Clients {
                 self.phase = if cx.config().workload.has_final_reads() { Phase::Recovering } else { Phase::Finishing };
                 if self.phase == Phase::Recovering {
                     cx.emit(Event::Workload(WorkloadEvent::Recovering));
+                    self.overtime = SkipIfDefault(self.overtime.0 + cx.config().grace_period);
                     cx.set(Timer::FinalReads, self.final_reads_at(cx).since(cx.true_now()));
                 }
             }

@@ -137,6 +137,8 @@ crate::config! {
         final_operations: u32 = 0, in 0, 1_000;
         /// With half of the seeds, the clients go on for a random part of this time, so that a program cannot know when they stop.
         overtime: Micros = Micros::ZERO, in 0.0, 3_600.0;
+        /// Further time before the final reads, in which faults may go on. It can be changed until the clients stop.
+        grace_period: Micros = Micros::ZERO, in 0.0, 3_600.0;
     }
 }
 
@@ -145,7 +147,7 @@ impl WorkloadConfig {
         self.workload == Workload::LinKv && self.final_operations > 0
     }
 
-    /// Returns the time of the final reads without any overtime.
+    /// Returns the time of the final reads without any overtime or grace period.
     pub(super) fn final_reads_at(&self) -> Time {
         Time::ZERO + self.time_limit + self.recovery
     }

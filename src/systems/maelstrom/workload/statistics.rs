@@ -68,7 +68,11 @@ pub(crate) fn statistics(world: &crate::model::World) -> Option<Statistics> {
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) fn expected_end(world: &crate::model::World) -> Option<Time> {
     let (_, config, ()) = world.nodes().find_map(|(_, node)| node.component::<Clients>())?;
-    Some(if config.workload.has_final_reads() { config.final_reads_at() } else { Time::ZERO + config.time_limit })
+    Some(if config.workload.has_final_reads() {
+        config.final_reads_at() + config.grace_period
+    } else {
+        Time::ZERO + config.time_limit
+    })
 }
 
 impl Statistics {
