@@ -411,6 +411,86 @@ fn a_download_from_canvas_is_sorted_by_student() {
     project.run("grade write-echo main.js --lms-csv x.csv").expect(2, &["no submission has the name"]);
 }
 
+fn class_of(files: &[(&str, &str)]) -> Project {
+    lab().with("class.zip", zip(files))
+}
+
+const IMPORT: &str = "grade write-echo class.zip --runs 1 --points 10 --lms-csv import.csv --csv grades.csv";
+
+fn imported_rows(project: &Project) -> Vec<String> {
+    project.read("import.csv").replace('"', "").lines().skip(1).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_guessed_id_gets_no_importable_grade() {
+    let project = class_of(&[
+        ("ana_11_901_2_echo.js", ECHO),
+        ("ana_11_902_report.pdf", ""),
+        ("bo_12_903_main.js", ECHO),
+        ("bob_12_904_main.js", ECHO),
+        ("team_4_22_918_main.js", ECHO),
+        ("team_5_23_919_main.js", ECHO),
+        ("team_5_23_920_report.pdf", ""),
+        ("zoé_6_LATE_24_921_main.js", ECHO),
+    ]);
+    project.run(IMPORT).expect(0, &["6 passed", "could be 4 or 22", "the same ID"]);
+    let expected = ["ana,11,,,,10", "bo,12,,,,", "bob,12,,,,", "team_4,,,,,", "team_5,23,,,,10", "zoé_6,24,,,,10"];
+    assert_eq!(imported_rows(&project), expected);
+    assert!(project.read("import.csv").starts_with("\"Student\""), "it has no byte order mark");
+    assert!(project.read("grades.csv").starts_with('\u{feff}'));
+
+    let moodle = class_of(&[("Team Red_7_assignsubmission_file/main.js", ECHO)]);
+    moodle.run(IMPORT).expect(0, &["if students submitted in groups", "Allow updating records"]);
+}
+
+#[test]
+fn the_names_of_files_never_cause_an_importable_zero() {
+    let starter = include_str!("../../static/course/write-echo/main.js").replace('\n', "\r\n");
+    let project = class_of(&[
+        ("a_1_901_main.js", &starter),
+        ("a_1_902_solution.js", ECHO),
+        ("b_2_903_main-1.js", "require('./echo.handler.js')"),
+        ("b_2_904_echo-1.handler.js", ECHO),
+        ("c_3_905_main-0b5c1f2e-7a31-4c55-9d10-3e2f6a7b8c9d.js", "require('./lib')"),
+        ("c_3_906_lib-1c6d2a3f-8b42-4d66-8e21-123456789012.js", ECHO),
+        ("d_4_907_main.js", WRONG_ECHO),
+        ("d_4_908_main-1.js", ECHO),
+        ("e_5_909_main.js", &starter),
+        ("e_5_910_answer.txt", ECHO),
+        ("f_6_911_main.js", WRONG_ECHO),
+        ("f_6_912_starter.js", &starter),
+        ("f_6_913_main.test.js", "require('./main')"),
+    ]);
+    project.run(IMPORT).expect(0, &["may be in main-1.js", "may be in answer.txt"]);
+    assert_eq!(imported_rows(&project), ["a,1,,,,10", "b,2,,,,10", "c,3,,,,10", "d,4,,,,", "e,5,,,,", "f,6,,,,0"]);
+}
+
+#[test]
+fn anonymous_late_and_lone_students_each_get_a_row() {
+    let project = class_of(&[("LATE_anon_Zk9pL_902_main.js", ECHO), ("anon_12345_901_main.js", ECHO)]);
+    project.run(IMPORT).expect(0, &["2 passed", "10  late  ", "is anonymous"]);
+    assert_eq!(imported_rows(&project), ["anon_Zk9pL,,,,,", "anon_12345,,,,,"]);
+    let grades = project.read("grades.csv");
+    assert!(grades.contains(r#""late","review""#) && grades.contains(r#",1,"The download"#), "{grades}");
+
+    let project = class_of(&[("ana_11_901_echo.js", "require('./lib.js')"), ("ana_11_902_lib.js", ECHO)]);
+    project.run(IMPORT).expect(0, &["1 passed"]);
+    assert_eq!(imported_rows(&project), ["ana,11,,,,10"]);
+}
+
+#[test]
+fn a_worksheet_keeps_its_maximum_and_its_dates() {
+    let header = "Identifier,Full name,Grade,Maximum grade,Online text,Last modified (grade)";
+    let rows = format!("Participant 5,Ana,0.00,10.00,{FIX},8 May 2026\nParticipant 6,Bo,,10.00,,-");
+    let project = lab().with("class.csv", format!("{header}\n{rows}"));
+    let command = "grade lab.toml --step 2 class.csv --lms-csv import.csv";
+    project.run(command).expect(0, &["\"Bo\" has no grade"]);
+    let rows = imported_rows(&project);
+    assert!(rows[0].starts_with("Participant 5,Ana,10,10,8 May 2026,"), "{rows:?}");
+    assert!(rows[1].starts_with("Participant 6,Bo,,10,-,"), "{rows:?}");
+    project.run(&format!("{command} --points 20")).expect(0, &["maximum grade is 10"]);
+}
+
 /// `make test` selects these tests by the name of the module.
 #[cfg(unix)]
 mod needs_node {

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
+use serde::{Deserialize, Serialize};
 
 use crate::cli::input;
 use crate::cli::output::CliError;
@@ -18,7 +19,7 @@ use super::submission::Source;
 
 /// A larger file is not searched for a link.
 const MAX_TEXT_BYTES: u64 = 4 << 20;
-const WRITE_UPS: [&str; 3] = ["docx", "odt", "pdf"];
+pub const WRITE_UPS: [&str; 3] = ["docx", "odt", "pdf"];
 const EMPTY: &str = "the submission is empty";
 const ONE_EACH: &str = "If these are several students' work, name each (FOLDER/*), or list their links in a CSV file";
 
@@ -56,8 +57,28 @@ fn decode(text: &str, catalog: &dyn ScenarioCatalog) -> Result<DecodedLink, CliE
     }
 }
 
-/// A program, and the names of the submission's files that are no part of it.
-pub type FoundCode = (Code, Vec<String>);
+/// The files of a submission that are no part of its program.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Unused {
+    pub names: Vec<String>,
+    /// Those that the student may have meant as the answer.
+    pub alternatives: Vec<String>,
+}
+
+/// Returns whether a file has none of the student's work: it is blank, or the starter apart from white space.
+fn is_untouched(file: &Path, assignment: &Document) -> bool {
+    let Ok(text) = input::read(file) else { return false };
+    let mut starters = assignment.code.iter().flat_map(|code| code.files.values());
+    text.trim().is_empty() || starters.any(|starter| starter.split_whitespace().eq(text.split_whitespace()))
+}
+
+fn read_text(file: &Path) -> Result<String, CliError> {
+    match file.metadata() {
+        Ok(metadata) if metadata.len() > MAX_TEXT_BYTES => Err(CliError::new("the file is too large for a link")),
+        _ if has_extension(file, &WRITE_UPS) => Err(CliError::new("expected the link in a text or HTML file")),
+        _ => Ok(input::read(file)?),
+    }
+}
 
 impl Source {
     /// A link may only name the teacher's scenario, if the student opened it with `?src=`.
@@ -71,9 +92,9 @@ impl Source {
     }
 
     /// A link is never resolved against the teacher's scenario here, whose code may be the solution.
-    pub fn read_code(&self, assignment: &Document) -> Result<FoundCode, CliError> {
+    pub fn read_code(&self, assignment: &Document) -> Result<(Code, Unused), CliError> {
         let (code, unused) = match self {
-            Source::Text(text) => (decode(text, &Builtins)?.moment.document.code.clone(), Vec::new()),
+            Source::Text(text) => (decode(text, &Builtins)?.moment.document.code.clone(), Unused::default()),
             Source::Path(path) => Files::open(path.as_ref())?.code(assignment)?,
             Source::Parts(parts) => Files::gather(parts)?.code(assignment)?,
         };
@@ -94,26 +115,50 @@ impl Source {
     }
 }
 
+fn outside(program: &Program, files: &[PathBuf]) -> Vec<PathBuf> {
+    let used: Vec<PathBuf> = program.paths().into_iter().map(PathBuf::from).collect();
+    files.iter().filter(|file| !used.contains(file)).cloned().collect()
+}
+
 impl Files {
     fn text_with_link(&self) -> Result<String, CliError> {
-        let read = |file: &PathBuf| match file.metadata() {
-            Ok(metadata) if metadata.len() > MAX_TEXT_BYTES => Err(CliError::new("the file is too large for a link")),
-            _ if has_extension(file, &WRITE_UPS) => Err(CliError::new("expected the link in a text or HTML file")),
-            _ => Ok(input::read(file)?),
-        };
         match &[&self.files[..], &self.beside].concat()[..] {
             [] if self.root.read_dir().is_ok_and(|entries| entries.count() == 0) => Err(CliError::new(EMPTY)),
             [] => Err(CliError::new(format!("expected a file directly in the submission. {ONE_EACH}"))),
-            [file] => read(file),
-            files => Ok(files.iter().filter_map(|file| read(file).ok()).collect::<Vec<_>>().join("\n")),
+            [file] => read_text(file),
+            files => Ok(files.iter().filter_map(|file| read_text(file).ok()).collect::<Vec<_>>().join("\n")),
         }
     }
 
-    fn code(&self, assignment: &Document) -> Result<(Option<Code>, Vec<String>), CliError> {
-        let Some(main) = self.main_file(assignment)? else { return Ok((self.code_without_script()?, Vec::new())) };
-        let program = Program::read_within(&main, Some(&self.root))?;
-        let used: Vec<PathBuf> = program.paths().into_iter().map(PathBuf::from).collect();
-        Ok((Some(program.code), self.unused(&used)))
+    fn code(&self, assignment: &Document) -> Result<(Option<Code>, Unused), CliError> {
+        let Some(main) = self.main_file(assignment)? else {
+            return Ok((self.code_without_script()?, Unused::default()));
+        };
+        let mut program = Program::read_within(&main, Some(&self.root))?;
+        let mut answers = self.all();
+        answers.retain(|file| self.may_be_answer(file, assignment));
+        let has_no_work = program.paths().iter().all(|file| is_untouched(file.as_ref(), assignment));
+        if has_no_work && let Some(written) = self.program_with_all(&answers) {
+            program = written;
+        }
+        let names = self.names(&outside(&program, &self.all()));
+        let alternatives = self.names(&outside(&program, &answers));
+        Ok((Some(program.code), Unused { names, alternatives }))
+    }
+
+    fn may_be_answer(&self, file: &Path, assignment: &Document) -> bool {
+        if is_code(file) {
+            return !self.is_test(file) && !is_untouched(file, assignment);
+        }
+        let has_answer = |text: String| text.contains("faultline/node") || !find_links(&text).is_empty();
+        has_extension(file, &["zip"]) || read_text(file).is_ok_and(has_answer)
+    }
+
+    /// Returns the program that starts at one of these scripts and imports all the others.
+    fn program_with_all(&self, files: &[PathBuf]) -> Option<Program> {
+        let scripts: Vec<PathBuf> = files.iter().filter(|file| is_code(file)).cloned().collect();
+        let mut programs = scripts.iter().filter_map(|main| Program::read_within(main, Some(&self.root)).ok());
+        programs.find(|program| outside(program, &scripts).is_empty())
     }
 
     fn main_file(&self, assignment: &Document) -> Result<Option<PathBuf>, CliError> {
@@ -155,7 +200,7 @@ impl Files {
         let is_write_up = matches!(&self.files[..], [file] if has_extension(file, &WRITE_UPS));
         let text = if is_write_up { String::new() } else { self.text_with_link()? };
         if find_links(&text).is_empty() {
-            let found = self.unused(&[]).join(", ");
+            let found = self.names(&self.all()).join(", ");
             return Err(CliError::new(format!(
                 "expected a .js file or a text with a link, found {found}. Other languages are graded with --bin"
             )));

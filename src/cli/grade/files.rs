@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 use crate::cli::destination::extension;
+use crate::cli::input;
 use crate::cli::output::CliError;
+use crate::cli::test::imports::specifiers;
 use crate::cli::test::sources::{SourceError, is_script, is_test};
 
 use super::archive::{self, Budget, is_clutter};
@@ -65,7 +67,7 @@ impl Files {
     pub fn code_folders(&self) -> Vec<PathBuf> {
         let mut scripts = list(&self.root);
         scripts.retain(|file| is_code(file));
-        let is_main_candidate = |file: &PathBuf| !self.relative(file).iter().any(|part| is_test(Path::new(part)));
+        let is_main_candidate = |file: &PathBuf| !self.is_test(file);
         if scripts.iter().any(is_main_candidate) {
             scripts.retain(is_main_candidate);
         }
@@ -76,11 +78,16 @@ impl Files {
         folders
     }
 
-    /// Returns the names of the files that are not among `used`.
-    pub fn unused(&self, used: &[PathBuf]) -> Vec<String> {
-        let all = list(&self.root).into_iter().chain(self.beside.iter().cloned());
-        let unused = all.filter(|file| !used.contains(file));
-        unused.map(|file| self.relative(&file).to_string_lossy().replace('\\', "/")).collect()
+    pub fn is_test(&self, file: &Path) -> bool {
+        self.relative(file).iter().any(|part| is_test(Path::new(part)))
+    }
+
+    pub fn all(&self) -> Vec<PathBuf> {
+        [list(&self.root), self.beside.clone()].concat()
+    }
+
+    pub fn names(&self, files: &[PathBuf]) -> Vec<String> {
+        files.iter().map(|file| self.relative(file).to_string_lossy().replace('\\', "/")).collect()
     }
 
     fn relative<'a>(&self, file: &'a Path) -> &'a Path {
@@ -95,20 +102,25 @@ impl Part {
     /// A file that Canvas has numbered gets its first name back, unless another part has or imports its name.
     fn name_among(&self, parts: &[Part]) -> String {
         let Some(first_name) = &self.first_name else { return self.name.clone() };
-        let stem = self.name.rsplit_once('.').map_or(&*self.name, |(stem, _)| stem);
-        let imports_it = |other: &Part| {
-            is_script(Path::new(&other.name))
-                && fs::read_to_string(&other.path).is_ok_and(|text| text.contains(&format!("./{stem}")))
-        };
         let is_rival = |other: &Part| {
             other.path != self.path && (other.name == *first_name || other.first_name == self.first_name)
         };
-        if parts.iter().any(|other| is_rival(other) || imports_it(other)) {
+        if parts.iter().any(|other| is_rival(other) || imports(other.path.as_ref(), &self.name)) {
             self.name.clone()
         } else {
             first_name.clone()
         }
     }
+}
+
+/// Returns whether a script imports the file of this name from its own folder.
+pub fn imports(script: &Path, name: &str) -> bool {
+    if !is_script(script) {
+        return false;
+    }
+    let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
+    let text = input::read(script).unwrap_or_default();
+    specifiers(&text).iter().filter_map(|path| path.strip_prefix("./")).any(|path| path == name || path == stem)
 }
 
 fn copy_part(path: &Path, name: &str, target: &Path, budget: &mut Budget) -> io::Result<()> {

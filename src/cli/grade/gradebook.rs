@@ -65,6 +65,10 @@ impl Gradebook<'_> {
         self.class.skipped.iter().map(describe).collect()
     }
 
+    fn has_late_work(&self) -> bool {
+        self.rows.iter().any(|(submission, _)| submission.is_late)
+    }
+
     fn replay(&self, mark: &Mark) -> Option<String> {
         Some(match mark.replay.as_ref()? {
             Replay::Fragment(fragment) => address(self.app_url, fragment),
@@ -82,18 +86,24 @@ impl Gradebook<'_> {
                 _ => name,
             }
         };
-        let mut lines = vec![["submission", "result", "score", "reason"].map(str::to_owned)];
+        let late_heading = if self.has_late_work() { "late  " } else { "" };
+        let mut lines = vec![["submission", "result", "score", late_heading, "reason"].map(str::to_owned)];
         for (submission, mark) in &self.rows {
             let reason = printable(&mark.reason, MAX_TABLE_REASON_CHARS);
-            lines.push([name(submission), mark.status.name().to_owned(), self.score(mark).to_string(), reason]);
-            let ignored = describe_ignored(mark).map(|text| printable(&text, MAX_TABLE_REASON_CHARS));
-            lines.extend(ignored.map(|text| [String::new(), String::new(), String::new(), text]));
+            let late = if submission.is_late { "late" } else { "" }.to_owned();
+            lines.push([name(submission), mark.status.name().to_owned(), self.score(mark).to_string(), late, reason]);
+            let review = review_reason(submission, mark).map(|reason| format!("Review: {reason}"));
+            for note in [describe_ignored(mark), review].into_iter().flatten() {
+                lines.push(["", "", "", "", &printable(&note, MAX_TABLE_REASON_CHARS)].map(str::to_owned));
+            }
         }
         let width = |column: usize| lines.iter().map(|line| line[column].chars().count()).max().unwrap_or(0);
-        let [name_width, result_width, score_width] = [0, 1, 2].map(width);
+        let [name_width, result_width, score_width, late_width] = [0, 1, 2, 3].map(width);
         out.line(format_args!("{}\n", self.title))?;
-        for [name, result, score, reason] in &lines {
-            out.line(format_args!("{name:name_width$}  {result:result_width$}  {score:>score_width$}  {reason}"))?;
+        for [name, result, score, late, reason] in &lines {
+            out.line(format_args!(
+                "{name:name_width$}  {result:result_width$}  {score:>score_width$}  {late:late_width$}{reason}"
+            ))?;
         }
         if !self.class.skipped.is_empty() {
             out.line(format_args!("\n{}", self.describe_skipped().join("\n")))?;
@@ -118,6 +128,8 @@ impl Gradebook<'_> {
                 "submission": submission.name,
                 "email": submission.email,
                 "id": submission.id,
+                "late": submission.is_late,
+                "review": review_reason(submission, mark),
                 "path": self.class.path_of(submission),
                 "result": mark.status.name(),
                 "score": self.score(mark),
@@ -138,7 +150,7 @@ impl Gradebook<'_> {
         })
     }
 
-    pub fn write_csv(&self, out: Output) -> Result<(), CliError> {
+    pub fn write_csv(&self, mut out: Output) -> Result<(), CliError> {
         let has_emails = self.rows.iter().any(|(submission, _)| submission.email.is_some());
         let has_ids = self.rows.iter().any(|(submission, _)| submission.id.is_some());
         let mut header = vec!["submission", "result", "score", "max_score", "reason", "ignored", "replay"];
@@ -149,6 +161,14 @@ impl Gradebook<'_> {
             header.push("id");
         }
         header.extend(self.stages.iter().map(String::as_str));
+        let has_late_work = self.has_late_work();
+        if has_late_work {
+            header.push("late");
+        }
+        let has_reviews = self.rows.iter().any(|(submission, mark)| review_reason(submission, mark).is_some());
+        if has_reviews {
+            header.push("review");
+        }
         let mut rows = vec![header.into_iter().map(text_cell).collect()];
         for (submission, mark) in &self.rows {
             let mut row = vec![
@@ -171,9 +191,21 @@ impl Gradebook<'_> {
                     mark.stages.get(index).map_or(String::new(), |(_, has_passed)| u8::from(*has_passed).to_string()),
                 );
             }
+            if has_late_work {
+                row.push(u8::from(submission.is_late).to_string());
+            }
+            if has_reviews {
+                row.push(text_cell(&review_reason(submission, mark).unwrap_or_default()));
+            }
             rows.push(row);
         }
-        write_rows(&rows, out)
+        let csv = to_csv(&rows)?;
+        // Excel reads UTF-8 only after a byte order mark.
+        if !csv.is_ascii() {
+            out.bytes("\u{feff}".as_bytes())?;
+        }
+        out.bytes(&csv)?;
+        out.finish()
     }
 
     pub fn write_gradescope(&self, GradescopeFiles(paths): GradescopeFiles) -> Result<(), CliError> {
@@ -181,6 +213,7 @@ impl Gradebook<'_> {
             let paragraphs = [
                 Some(mark.reason.clone()),
                 describe_ignored(mark),
+                mark.file_problem.clone(),
                 Some(mark.details.clone()).filter(|details| !details.is_empty()),
                 self.replay(mark).map(|replay| format!("Replay: {replay}")),
             ];
@@ -201,7 +234,7 @@ impl Gradebook<'_> {
     }
 }
 
-pub fn write_rows(rows: &[Vec<String>], mut out: Output) -> Result<(), CliError> {
+pub fn to_csv(rows: &[Vec<String>]) -> Result<Vec<u8>, CliError> {
     let mut builder = csv::WriterBuilder::new();
     let mut writer =
         builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF).from_writer(Vec::new());
@@ -209,12 +242,13 @@ pub fn write_rows(rows: &[Vec<String>], mut out: Output) -> Result<(), CliError>
         writer.write_record(row).map_err(std::io::Error::from)?;
     }
     writer.flush()?;
-    // Excel reads UTF-8 only after a byte order mark.
-    if !writer.get_ref().is_ascii() {
-        out.bytes("\u{feff}".as_bytes())?;
-    }
-    out.bytes(writer.get_ref())?;
-    out.finish()
+    Ok(writer.get_ref().clone())
+}
+
+/// Explains why the student or the file is a guess.
+pub fn review_reason(submission: &Submission, mark: &Mark) -> Option<String> {
+    let problems: Vec<&str> = submission.id_problem.iter().chain(&mark.file_problem).map(String::as_str).collect();
+    (!problems.is_empty()).then(|| problems.join(" "))
 }
 
 fn describe_ignored(mark: &Mark) -> Option<String> {

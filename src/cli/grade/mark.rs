@@ -54,6 +54,8 @@ pub struct Mark {
     pub details: String,
     /// The parts of the submission that the challenge does not allow.
     pub ignored: Vec<String>,
+    /// Why the wrong file may have been graded.
+    pub file_problem: Option<String>,
     pub replay: Option<Replay>,
     /// The name of each stage that was run, and whether it passed.
     pub stages: Vec<(String, bool)>,
@@ -66,6 +68,7 @@ impl Mark {
             reason: reason.into(),
             details: String::new(),
             ignored: Vec::new(),
+            file_problem: None,
             replay: None,
             stages: Vec::new(),
         }

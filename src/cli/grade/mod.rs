@@ -54,9 +54,9 @@ pub struct Args {
     /// The number of those seeds [default: as in the app]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=RUN_LIMIT))]
     runs: Option<u32>,
-    /// The score of a submission that passes. Any other gets 0, except with --by-stage
-    #[arg(long, value_name = "N", default_value = "1", value_parser = super::test::parse_positive)]
-    points: f64,
+    /// The score of a submission that passes. Any other gets 0, except with --by-stage [default: 1, or with --lms-csv a worksheet's maximum]
+    #[arg(long, value_name = "N", value_parser = super::test::parse_positive)]
+    points: Option<f64>,
     /// Give an equal share of the points for each stage of the exercise that passes
     #[arg(long, conflicts_with_all = ["bin", "step"])]
     by_stage: bool,
@@ -106,6 +106,7 @@ pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exi
         Some(path) => Some((lms_csv::source_of(submissions)?, Output::new(Some(path))?)),
         None => None,
     };
+    let points = if lms_csv.is_some() { lms_csv::points(args.points, submissions) } else { args.points };
     let gradescope_path = args.gradescope.as_deref().or(out_path.filter(|path| args.implies_gradescope(path)));
     let gradescope = gradescope_path.map(|path| GradescopeFiles::create(path, submissions)).transpose()?;
     if args.bin.is_some() {
@@ -116,7 +117,7 @@ pub fn main(args: &Args, out_path: Option<&str>, out: &mut Output) -> Result<Exi
     let rows = submissions.iter().zip(marks).filter_map(|(submission, mark)| Some((submission, mark?))).collect();
     let book = Gradebook {
         title: assignment.title(),
-        points: args.points,
+        points: points.unwrap_or(1.0),
         by_stage: args.by_stage,
         stages: assignment.stage_names(),
         app_url: args.page.as_deref(),

@@ -120,7 +120,23 @@ pub fn read(path: &Path, scenario: &str) -> Result<(Vec<Submission>, Vec<Skipped
     let mut skipped: Vec<Skipped> =
         rows[..header.unwrap_or(0)].iter().map(|row| row.skip("it is above the header")).collect();
     skipped.extend(header.map(|index| rows[index].skip("it is the header")));
-    Ok((rows[skipped.len()..].iter().map(|row| columns.read(row)).collect(), skipped))
+    let mut submissions = Vec::new();
+    for row in &rows[skipped.len()..] {
+        let mut submission = columns.read(row);
+        if let (Some(index), Some(Lms::Moodle)) = (header, submission.lms) {
+            read_worksheet_cells(&mut submission, &rows[index], row);
+        }
+        submissions.push(submission);
+    }
+    Ok((submissions, skipped))
+}
+
+fn read_worksheet_cells(submission: &mut Submission, header: &Row, row: &Row) {
+    let column = |heading: &str| header.cells.iter().position(|cell| cell.trim().eq_ignore_ascii_case(heading));
+    let max_grade = column("Maximum grade").and_then(|column| row.cell(column).replace(',', ".").parse::<f64>().ok());
+    submission.max_grade = max_grade.filter(|max| max.is_finite() && *max > 0.0);
+    submission.graded_at = column("Last modified (grade)").map(|column| row.cell(column).to_owned());
+    submission.is_late = column("Status").is_some_and(|column| row.has_word(column, &["late"]));
 }
 
 /// Chooses the delimiter with which the most cells are a link and nothing else.

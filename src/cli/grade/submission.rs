@@ -1,6 +1,6 @@
 //! Lists the submissions, and gives each a name of its own. Their content is left to the workers.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -58,6 +58,14 @@ pub struct Submission {
     pub id: Option<String>,
     /// The system that has given that number.
     pub lms: Option<Lms>,
+    /// Why it is not known which student, or which of a student's submissions, the grade is for.
+    pub id_problem: Option<String>,
+    /// Whether the download or the worksheet marks it as late.
+    pub is_late: bool,
+    /// The maximum grade in Moodle's worksheet.
+    pub max_grade: Option<f64>,
+    /// When the grade last changed, in the words of Moodle's worksheet.
+    pub graded_at: Option<String>,
     /// The name in a form that is safe in a path, and that no other submission has.
     pub file_name: String,
     pub source: Source,
@@ -80,7 +88,18 @@ pub struct Class {
 
 impl Submission {
     pub fn new(name: String, source: Source) -> Submission {
-        Submission { name, email: None, id: None, lms: None, file_name: String::new(), source }
+        Submission {
+            name,
+            email: None,
+            id: None,
+            lms: None,
+            id_problem: None,
+            is_late: false,
+            max_grade: None,
+            graded_at: None,
+            file_name: String::new(),
+            source,
+        }
     }
 }
 
@@ -108,6 +127,7 @@ impl Class {
                 "warning: \"{name}\" has several submissions; each gets a row, in the order given"
             )]);
         }
+        class.flag_shared_ids();
         let mut taken = BTreeSet::new();
         for submission in &mut class.submissions {
             submission.file_name = unique_file_name(&submission.name, &mut taken);
@@ -115,11 +135,23 @@ impl Class {
         Ok(class)
     }
 
+    /// An import would keep only one of the grades of an ID.
+    fn flag_shared_ids(&mut self) {
+        let ids: Vec<_> = self.submissions.iter().filter_map(|other| other.lms.zip(other.id.clone())).collect();
+        for submission in &mut self.submissions {
+            let Some(own) = submission.lms.zip(submission.id.clone()) else { continue };
+            if ids.iter().filter(|other| **other == own).count() > 1 {
+                submission.id_problem = Some("Another submission has the same ID.".to_owned());
+            }
+        }
+    }
+
     /// Returns the entries of a folder or an archive that holds a class, and any other source unchanged.
     fn open_download(&mut self, source: Source) -> Result<Vec<Source>, CliError> {
         let Source::Path(path) = &source else { return Ok(vec![source]) };
         let mut folder = PathBuf::from(path);
-        if has_extension(&folder, &["zip"]) && archive::top_names(&folder).is_ok_and(|names| download::is_class(&names))
+        if has_extension(&folder, &["zip"])
+            && archive::top_names(&folder).is_ok_and(|names| download::may_be_class(&names))
         {
             let unpacked = archive::unpack(&folder, Budget::CLASS)
                 .map_err(|error| CliError::new(format!("{}: cannot be read: {error}", folder.display())))?;
@@ -156,19 +188,22 @@ impl Class {
 fn by_student(sources: Vec<Source>) -> Vec<Submission> {
     let paths: Vec<PathBuf> = sources.iter().map(|source| source.paths().pop().unwrap_or_default()).collect();
     let mut submissions: Vec<Submission> = Vec::new();
+    let mut positions = BTreeMap::new();
     for ((submission, entry), path) in with_names(sources).into_iter().zip(download::parse_names(&paths)).zip(&paths) {
         let Some(entry) = entry else {
             submissions.push(submission);
             continue;
         };
         let part = entry.to_part(path);
-        let Entry { lms, student, id, .. } = entry;
-        let (lms, id) = (Some(lms), Some(id));
-        let known = submissions.iter_mut().find(|other| (other.lms, &other.id, &other.name) == (lms, &id, &student));
-        match known.map(|known| &mut known.source) {
-            Some(Source::Parts(parts)) => parts.push(part),
-            _ => submissions.push(Submission { id, lms, ..Submission::new(student, Source::Parts(vec![part])) }),
+        let position = *positions.entry(entry.owner()).or_insert(submissions.len());
+        if let Some(Submission { source: Source::Parts(parts), .. }) = submissions.get_mut(position) {
+            parts.push(part);
+            continue;
         }
+        let Entry { lms, student, id, id_problem, is_late, .. } = entry;
+        let id = id_problem.is_none().then_some(id);
+        let named = Submission::new(student, Source::Parts(vec![part]));
+        submissions.push(Submission { id, lms: Some(lms), id_problem, is_late, ..named });
     }
     submissions
 }

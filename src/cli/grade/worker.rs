@@ -19,6 +19,7 @@ use crate::sim::Micros;
 
 use super::assignment::{Assignment, Seeds, SerializedAssignment, Task};
 use super::challenge::Attempt;
+use super::content::Unused;
 use super::exercise::{self, StageResults};
 use super::mark::{Mark, Replay, Status};
 use super::submission::Source;
@@ -37,8 +38,7 @@ pub struct Job {
 
 #[derive(Serialize, Deserialize)]
 enum Report {
-    /// The files of the submission that are no part of its program.
-    Unused(Vec<String>),
+    Unused(Unused),
     /// The code is about to run in this stage. The link serves if no mark follows.
     Started(String, Option<Replay>),
     /// The mark of that stage, or of a challenge.
@@ -53,7 +53,7 @@ impl Job {
         let folder = TempDir::with_prefix("faultline-").map_err(setup_error)?;
         let status = wait(self.spawn(folder.path()).map_err(setup_error)?, timeout)?;
         let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap_or_default();
-        let (mut marks, mut running, mut unused) = (Vec::new(), None, Vec::new());
+        let (mut marks, mut running, mut unused) = (Vec::new(), None, Unused::default());
         for report in read("stdout").lines().filter_map(|line| serde_json::from_str(line).ok()) {
             match report {
                 Report::Unused(files) => unused = files,
@@ -154,9 +154,14 @@ fn explain_missing_mark(status: Option<ExitStatus>, timeout: Micros, errors: &st
     }
 }
 
-fn with_unused_files(mut mark: Mark, files: &[String]) -> Mark {
-    if !files.is_empty() {
-        mark.ignored.push(format!("{}, which the program does not import", files.join(", ")));
+fn with_unused_files(mut mark: Mark, unused: &Unused) -> Mark {
+    if !unused.names.is_empty() {
+        mark.ignored.push(format!("{}, which the program does not import", unused.names.join(", ")));
+    }
+    // No other choice of file could improve on a pass.
+    if mark.status != Status::Passed && !unused.alternatives.is_empty() {
+        mark.file_problem =
+            Some(format!("The answer may be in {}, which was not run.", unused.alternatives.join(" or ")));
     }
     mark
 }

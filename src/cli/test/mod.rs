@@ -4,7 +4,7 @@ mod advice;
 pub(super) mod document;
 pub(super) mod failure;
 mod history;
-mod imports;
+pub(super) mod imports;
 pub(super) mod live;
 mod logs;
 mod options;
