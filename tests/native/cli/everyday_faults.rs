@@ -136,8 +136,9 @@ fn a_fast_clock_does_not_stop_replication() {
     let writers = "users generator; config = { rate = 200, write_fraction = 1, timeout = '1s' }";
     let db = "db sql-database; count = 2, config = { replication = 'synchronous', replication_lag = '5ms' }";
     let drift = "events = [{ at = '1s', then = [{ clock = { node = 'db', drift = 50 } }] }]";
-    let result = run_design("run", &design(&[writers, db], &["users db"], drift), &["--until", "5s"]);
-    assert!(!result.text().contains("halted"), "{}", result.text());
+    let result = compare(&design(&[writers, db], &["users db"], drift), &["--until", "5s"]);
+    let goodput = values(&result, "Goodput")[0];
+    assert!(goodput > 180.0, "{goodput} of 200 writes per second were acknowledged");
 }
 
 /// `docs/incidents.md` states both differences from the real systems.
