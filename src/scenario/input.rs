@@ -139,6 +139,20 @@ fn is_toml_line(line: &str) -> bool {
     header.or_else(|| line.split_once('=').map(|(key, _)| key.trim_end())).is_some_and(is_key)
 }
 
+/// Returns a TOML parser's error for a line, counted from 1. The parsers do not name a character that nobody can see.
+pub(crate) fn toml_error(text: &str, line: usize, reason: &str) -> Problem {
+    let content = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
+    let unquoted: String = content.split(['"', '\'']).step_by(2).collect();
+    let is_invisible =
+        |c: &char| !c.is_ascii() && c.is_whitespace() || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}');
+    let mut message = reason.to_owned();
+    if let Some(found) = unquoted.chars().take_while(|c| *c != '#').find(is_invisible) {
+        let code = format!("U+{:04X}", u32::from(found));
+        message = tr!("found a no-break or invisible space ({code}); delete it or type an ordinary space");
+    }
+    Problem::of(ProblemKind::Syntax, tr!("line {}", line), message)
+}
+
 impl Input {
     /// Parses text in whichever format it has. `fallback` is the format that the file's name suggests.
     pub(crate) fn parse(
@@ -162,6 +176,17 @@ impl Input {
             }
             Some(Format::History(syntax)) => recording::read_history(text, syntax, options).map(Input::Recording),
             Some(Format::ShiViz) => recording::read_shiviz_log(text, options).map(Input::Recording),
+            None if text.lines().any(|line| {
+                line.split('#').next().unwrap_or(line).trim_end() == "services:" || line.starts_with("apiVersion:")
+            }) =>
+            {
+                fail(
+                    ProblemKind::WrongFormat,
+                    &tr!(
+                        "a Compose or Kubernetes file has no calls between its services; draw them as a Mermaid flowchart"
+                    ),
+                )
+            }
             None => fail(ProblemKind::WrongFormat, &tr!("unknown format; {EXPECTED}")),
         }
     }
@@ -215,6 +240,22 @@ mod tests {
             assert_eq!(problem.kind, ProblemKind::NotText);
             assert!(problem.to_string().contains(expected), "{expected}");
         }
+    }
+
+    #[test]
+    fn an_error_names_its_cause() {
+        for (text, expected) in [
+            ("version: '3'\nservices:\n  web:\n    image: nginx", "has no calls"),
+            ("apiVersion: apps/v1\nkind: Deployment", "has no calls"),
+            ("name\u{a0}= 'a'", "line 1: found a no-break or invisible space (U+00A0)"),
+            ("name = 'a'\ntitle =\u{3000}'A'", "line 2: found a no-break or invisible space (U+3000)"),
+            ("name = 'café'\ntitle = 'A'\ngroups = [{ name = 'a', kind = 'server' }]", "without accents"),
+            ("name = 'a'\ntitle = 'A'\ngroups = [{ name = 'café', kind = 'server' }]", "without accents"),
+        ] {
+            let problems = Input::parse(text, None, &RecordingOptions::default()).expect_err(text);
+            assert!(problems[0].to_string().contains(expected), "{problems:?}");
+        }
+        assert_eq!(toml_error("a = '\u{a0}' b # \u{a0}", 1, "other").to_string(), "line 1: other");
     }
 
     #[test]

@@ -95,7 +95,7 @@ impl Tree {
         text.parse::<toml::Table>().map(convert_table).map_err(|error| {
             let line =
                 error.span().map_or(1, |range| 1 + text.bytes().take(range.start).filter(|b| *b == b'\n').count());
-            Problem::of(super::ProblemKind::Syntax, format!("line {line}"), error.message())
+            super::input::toml_error(text, line, error.message())
         })
     }
 

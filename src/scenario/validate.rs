@@ -103,8 +103,10 @@ impl Document {
             || self.name.starts_with('-')
             || self.name.ends_with('-')
         {
-            let message =
-                tr!("expected up to 40 lowercase letters, digits and hyphens, found \"{}\"", excerpt(&self.name));
+            let message = tr!(
+                "expected up to 40 lowercase letters (a to z, without accents), digits and hyphens, found \"{}\"",
+                excerpt(&self.name)
+            );
             reader.report_in(ProblemKind::InvalidName, "name", &message);
         }
         if self.revision == 0 {

@@ -6,8 +6,7 @@ use wasm_bindgen_futures::JsFuture;
 
 use crate::editor::mermaid::Diagram;
 use crate::player::describe_errors;
-use crate::scenario::input::Format;
-use crate::scenario::{Problem, ProblemKind};
+use crate::scenario::input::{Format, toml_error};
 
 #[wasm_bindgen]
 extern "C" {
@@ -41,6 +40,5 @@ pub async fn to_json(text: String) -> Result<String, String> {
     if Diagram::read(&text).is_some() {
         return Ok(text);
     }
-    let line = tr!("line {}", conversion.line());
-    Err(describe_errors(&[Problem::of(ProblemKind::Syntax, line, conversion.reason())]))
+    Err(describe_errors(&[toml_error(&text, conversion.line() as usize, &conversion.reason())]))
 }
