@@ -49,6 +49,26 @@ test("a flowchart pasted on the first screen runs, and a guess can be corrected 
   assert.equal(await guess.inputValue(), "SQL database");
 });
 
+test("one click answers a question and changes the table of losses, and Undo asks again", async (t) => {
+  const page = await stage.open(t, "", CLIPBOARD);
+  await paste(page, "flowchart LR\n  Users --> API --> Postgres & Celery");
+  const question = page.locator(".questions li").filter({ hasText: "Does API wait for Celery? Assumed: no." });
+  const loss = (name) => page.locator(".losses").getByRole("row", { name }).waitFor();
+  await loss(/^celery none/);
+  assert((await question.boundingBox()).y < (await page.locator(".losses").boundingBox()).y);
+  await screenshot(page, "mermaid-question");
+
+  await question.getByRole("button", { name: "Yes", exact: true }).click();
+  await loss(/^celery all/);
+  assert.equal(await page.locator(".questions li").count(), 0);
+
+  await page.getByRole("button", { name: "Undo edit" }).click();
+  await question.getByRole("button", { name: "No", exact: true }).click();
+  await question.waitFor({ state: "detached" });
+  await loss(/^celery none/);
+  assert.deepEqual(await wrong(page), []);
+});
+
 test("the table of losses has all its rows from the start, so the palette does not move", async (t) => {
   const page = await stage.open(t, "", CLIPBOARD);
   await page.evaluate(() => {
@@ -85,7 +105,7 @@ test("bad input names its line and keeps the design", async (t) => {
   await paste(page, "Some notes");
   await notice(page, "no Mermaid flowchart");
   assert(await drop(page, "compose.yaml", "services:\n  web:\n    image: nginx\n"));
-  await notice(page, "unknown format");
+  await notice(page, "has no calls between its services");
   await componentIs(page, "nginx-1", "up");
 });
 

@@ -26,11 +26,11 @@ async function openWith(t, flowchart) {
 }
 
 test("one click corrects a guess, and Undo takes it back", async (t) => {
-  const page = await openWith(t, `${SHOP}\n  api -.-> audit[Audit]`);
-  const note = page.locator(".guesses li").filter({ hasText: "Shop API → Audit is asynchronous" });
+  const page = await openWith(t, `${SHOP}\n  api -->|optional| audit[Audit]`);
+  const note = page.locator(".guesses li").filter({ hasText: "Shop API → Audit is optional" });
   await screenshot(page, "import-notes");
-  await note.getByRole("button", { name: "Make it optional" }).click();
-  await page.getByText("Shop API → Audit is optional").waitFor();
+  await note.getByRole("button", { name: "Make it required" }).click();
+  await note.waitFor({ state: "detached" });
   await button(page, "Undo edit").click();
   await note.waitFor();
 });

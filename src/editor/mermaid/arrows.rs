@@ -2,7 +2,7 @@
 
 use super::flowchart::Edge;
 use super::meanings::{Meaning, Meanings, tokens};
-use super::words::{append, is_listed, slug, split};
+use super::words::{append, is_listed, slug};
 
 /// The segments that many paths share.
 const PATH_PREFIXES: &str = "api v rest";
@@ -49,6 +49,8 @@ pub struct ArrowGuess {
     pub is_fallback: bool,
     /// The node that the callee stands in for: another callee of the caller, or the node that the arrow starts at.
     pub main: Option<usize>,
+    /// Whether its label or the user has said how the caller depends on it.
+    pub is_settled: bool,
     pub label: String,
     pub meanings: Meanings,
 }
@@ -60,31 +62,22 @@ impl ArrowGuess {
         let meanings = Meanings::of(&label);
         let is_get = meanings.has(Meaning::ReadMethod);
         let is_write = (is_get != meanings.has(Meaning::WriteMethod)).then_some(!is_get);
-        let mut arrow = ArrowGuess {
-            reads: meanings.has(Meaning::Read),
-            writes: meanings.has(Meaning::Write),
-            meanings,
-            ..ArrowGuess::default()
-        };
+        let [reads, writes] = [Meaning::Read, Meaning::Write].map(|access| meanings.has(access));
+        let mut arrow = ArrowGuess { reads, writes, meanings, ..ArrowGuess::default() };
         arrow.mode = arrow.stated_mode();
         // The caller of a read waits for it, even if it reads "events".
         let is_awaited = meanings.has_any(&[Meaning::Required, Meaning::Synchronous, Meaning::Read, Meaning::Query]);
+        arrow.is_settled = is_awaited || arrow.mode != Mode::Required;
         let is_dotted = edge.is_dotted && dots_matter && arrow.mode == Mode::Required;
         if !is_awaited && (is_dotted || meanings.has(Meaning::Notice)) {
             arrow.mode = Mode::Asynchronous;
         }
-        let mut rest = String::new();
-        for token in tokens(&label) {
-            if !token.starts_with('/') {
-                append(&mut rest, token);
-            } else if let Some(name) = type_name(token) {
-                arrow.endpoints.push(Endpoint { name, is_write });
-            }
-        }
-        arrow.share = share(&rest);
+        let (paths, rest): (Vec<_>, Vec<_>) = tokens(&label).into_iter().partition(|token| token.starts_with('/'));
+        arrow.endpoints = paths.into_iter().filter_map(type_name).map(|name| Endpoint { name, is_write }).collect();
+        arrow.share = share(&rest.join(" "));
         // "HTTP + health checks" carries requests too.
         let has_requests = meanings.has_any(&[Meaning::Traffic, Meaning::Consume]) || !arrow.endpoints.is_empty();
-        if meanings.has(Meaning::Control) && !has_requests {
+        if meanings.has(Meaning::Control) && !has_requests || label.contains("no requests") {
             arrow.direction = Direction::Removed;
         }
         arrow.label = label;
@@ -126,18 +119,8 @@ impl ArrowGuess {
 
 /// Returns the first segment that distinguishes a path.
 fn type_name(path: &str) -> Option<String> {
-    let mut prefix = None;
-    for segment in split(path, "/") {
-        let segment = slug(segment);
-        if segment.is_empty() {
-            continue;
-        }
-        if !is_listed(PATH_PREFIXES, &segment) {
-            return Some(segment);
-        }
-        prefix = prefix.or(Some(segment));
-    }
-    prefix
+    let segments: Vec<String> = path.split('/').map(slug).filter(|segment| !segment.is_empty()).collect();
+    segments.iter().find(|segment| !is_listed(PATH_PREFIXES, segment)).or(segments.first()).cloned()
 }
 
 /// Reads the fraction from `10%`.

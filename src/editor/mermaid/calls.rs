@@ -11,9 +11,9 @@ use crate::sim::CompactSort;
 
 use super::arrows::{ArrowGuess, Direction};
 use super::corrections::Correction;
-use super::counts::Count;
+use super::counts::{Count, SEVERAL};
 use super::flowchart::{Flowchart, Heads};
-use super::guesses::Guesses;
+use super::guesses::{Guesses, NodeGuess};
 use super::kinds::{Kind, kind_by_text};
 use super::meanings::Meaning;
 use super::notes::{Note, NoteKind};
@@ -33,7 +33,7 @@ pub struct Group {
     pub count: u32,
     /// The subgraph of each replica's region, round-robin.
     pub regions: Vec<usize>,
-    /// As in [`NodeGuess`](super::guesses::NodeGuess).
+    /// As in [`NodeGuess`].
     pub pools: Option<bool>,
     pub line: usize,
 }
@@ -49,7 +49,7 @@ struct Edge {
     source: usize,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Call {
     pub from: usize,
     pub to: usize,
@@ -59,59 +59,23 @@ pub struct Call {
     pub line: usize,
 }
 
-impl Call {
-    fn new(from: usize, to: usize, line: usize) -> Call {
-        Call { from, to, arrow: ArrowGuess::default(), source: None, line }
-    }
-}
-
+#[derive(Default)]
 pub struct Design {
     /// One for each node of the flowchart, and then the added ones.
     pub groups: Vec<Group>,
     /// In the flowchart's order, which is the order in which a service calls.
     pub calls: Vec<Call>,
     pub notes: Vec<Note>,
+    pub questions: Vec<Note>,
     names: Vec<String>,
 }
 
 impl Design {
     pub fn new(flowchart: &Flowchart, guesses: &Guesses) -> Design {
-        let region_of = |node| flowchart.subgraphs_of(node).find(|around| guesses.subgraphs[*around].is_region);
-        let groups = guesses.nodes.iter().enumerate().map(|(index, guess)| Group {
-            name: guess.name.clone(),
-            title: guess.title.clone(),
-            kind: guess.kind.role(),
-            preset: guess.kind.preset(),
-            count: guess.count.map_or(default_count(guess.kind), Count::replicas).min(guess.kind.max_replicas()),
-            regions: region_of(index).into_iter().collect(),
-            pools: guess.pools,
-            line: flowchart.nodes[index].line,
-        });
-        let names =
-            guesses.nodes.iter().map(|node| &node.name).chain(guesses.subgraphs.iter().map(|region| &region.name));
-        let mut design =
-            Design { groups: groups.collect(), calls: Vec::new(), notes: Vec::new(), names: names.cloned().collect() };
-
-        for (group, guess) in guesses.nodes.iter().enumerate() {
-            let Group { count, line, .. } = design.groups[group];
-            let title = design.title(group);
-            match guess.count.filter(|_| !guess.is_passive) {
-                Some(Count::Several) => {
-                    design.note(line, NoteKind::SeveralReplicas(title, count), &[Correction::Single(group)]);
-                }
-                Some(Count::Exactly(drawn)) if drawn > count => {
-                    design.note(line, NoteKind::FewerReplicas(title, count), &[]);
-                }
-                Some(Count::Unclear) => design.note(line, NoteKind::UnclearCount(title, count), &[]),
-                _ => {}
-            }
-            if guess.kind == Kind::Queue && kind_by_text(flowchart, group) == Kind::Database {
-                design.note(
-                    line,
-                    NoteKind::QueueByLabels(design.title(group)),
-                    &[Correction::Kind(group, Kind::Database)],
-                );
-            }
+        let mut design = Design::default();
+        design.names.extend(guesses.subgraphs.iter().map(|region| region.name.clone()));
+        for node in 0..guesses.nodes.len() {
+            design.add_node(flowchart, guesses, node);
         }
         let edges = flowchart.edges.iter().enumerate();
         let mut edges: Vec<Edge> = edges
@@ -142,8 +106,32 @@ impl Design {
         design
     }
 
-    pub fn used_groups(&self) -> impl Iterator<Item = &Group> {
-        self.groups.iter().enumerate().filter(|(index, _)| self.is_used(*index)).map(|(_, group)| group)
+    fn add_node(&mut self, flowchart: &Flowchart, guesses: &Guesses, node: usize) {
+        let NodeGuess { name, title, kind, count, pools, is_passive, .. } = guesses.nodes[node].clone();
+        let line = flowchart.nodes[node].line;
+        let limit = kind.max_replicas();
+        let (count, note, corrections): (_, _, &[_]) = match count {
+            Some(Count::Exactly(drawn)) if drawn <= limit => (drawn, None, &[]),
+            Some(Count::Exactly(_)) => (limit, Some(NoteKind::FewerReplicas(title.clone(), limit)), &[]),
+            Some(Count::Unclear) => (1, Some(NoteKind::UnclearCount(title.clone(), 1)), &[]),
+            Some(Count::Several) => {
+                (SEVERAL, Some(NoteKind::SeveralReplicas(title.clone(), SEVERAL)), &[Correction::Single(node)])
+            }
+            None => (default_count(kind), None, &[]),
+        };
+        if let (Some(note), false) = (note, is_passive) {
+            self.note(line, note, corrections);
+        }
+        if kind.role() == Kind::Queue && kind_by_text(flowchart, node) == Kind::Database {
+            self.note(line, NoteKind::QueueByLabels(title.clone()), &[Correction::Kind(node, Kind::Database)]);
+        }
+        let regions = Vec::from_iter(flowchart.subgraphs_of(node).find(|around| guesses.subgraphs[*around].is_region));
+        self.names.push(name.clone());
+        self.groups.push(Group { name, title, kind: kind.role(), preset: kind.preset(), count, regions, pools, line });
+    }
+
+    pub fn used_groups(&self) -> impl Iterator<Item = (usize, &Group)> {
+        self.groups.iter().enumerate().filter(|(index, _)| self.is_used(*index))
     }
 
     pub fn callees(&self, group: usize) -> impl Iterator<Item = usize> {
@@ -256,18 +244,18 @@ impl Design {
             _ => !is_directed && depths[to] < depths[from],
         };
         let (caller, callee) = if is_reversed { (to, from) } else { (from, to) };
+        if self.reachable(callee).contains(&caller) {
+            return self.note(line, NoteKind::Cycle(drawn.0, drawn.1), &[keep]);
+        }
         let first_new = self.calls.len();
         let result = self.connect(caller, callee, line);
         if let Some(call) = self.calls.get_mut(first_new) {
             (call.arrow, call.source) = (arrow.clone(), Some(edge.source));
         }
-        let other_way = if is_reversed { keep } else { turn };
+        let flip = if is_reversed { keep } else { turn };
         let (note, corrections): (_, &[_]) = match result {
-            Err(Refusal::Cycle) => (NoteKind::Cycle(drawn.0, drawn.1), &[keep]),
-            Err(Refusal::Kinds(reason)) => (NoteKind::Impossible(drawn.0, drawn.1, reason), &[other_way]),
-            Ok(()) if !is_directed => {
-                (NoteKind::Directed(self.title(caller), self.title(callee)), &[other_way, remove])
-            }
+            Err(reason) => (NoteKind::Impossible(drawn.0, drawn.1, reason), &[flip]),
+            Ok(()) if !is_directed => (NoteKind::Directed(self.title(caller), self.title(callee)), &[flip, remove]),
             Ok(()) if is_reversed => (NoteKind::Reversed(drawn.0, drawn.1), &[keep, remove]),
             Ok(()) => return,
         };
@@ -275,11 +263,9 @@ impl Design {
     }
 
     /// Adds a call, through a new worker or queue if it needs one.
-    fn connect(&mut self, from: usize, to: usize, line: usize) -> Result<(), Refusal> {
+    fn connect(&mut self, from: usize, to: usize, line: usize) -> Result<(), &'static str> {
         if self.has_call(from, to) {
             return Ok(());
-        } else if self.reachable(to).contains(&from) {
-            return Err(Refusal::Cycle);
         }
         let via = match (self.groups[from].kind, self.groups[to].kind) {
             (Kind::Queue, Kind::Worker) | (_, Kind::Clients) | (Kind::Database, _) => None,
@@ -290,14 +276,19 @@ impl Design {
         if let Some((kind, note, cause)) = via {
             self.note(line, note, &[Correction::Kind(cause, Kind::Service)]);
             let added = self.add_group(kind, to, line);
-            self.calls.extend([Call::new(from, added, line), Call::new(added, to, line)]);
+            self.calls.extend([(from, added), (added, to)].map(|(from, to)| Call {
+                from,
+                to,
+                line,
+                ..Call::default()
+            }));
             return Ok(());
         }
         let [caller, callee] = [from, to].map(|end| find_kind(self.groups[end].preset.kind));
         if let Some(reason) = caller.zip(callee).and_then(|(caller, callee)| why_cannot_call(caller, callee)) {
-            return Err(Refusal::Kinds(reason));
+            return Err(reason);
         }
-        self.calls.push(Call::new(from, to, line));
+        self.calls.push(Call { from, to, line, ..Call::default() });
         Ok(())
     }
 
@@ -308,7 +299,7 @@ impl Design {
                 let line = self.groups[queue].line;
                 self.note(line, NoteKind::AddedWorker(self.title(queue)), &[Correction::Kind(queue, Kind::Service)]);
                 let worker = self.add_group(Kind::Worker, queue, line);
-                self.calls.push(Call::new(queue, worker, line));
+                self.calls.push(Call { from: queue, to: worker, line, ..Call::default() });
             }
         }
         if self.calls.iter().all(|call| self.groups[call.from].kind != Kind::Clients) {
@@ -351,16 +342,9 @@ impl Design {
     fn add_group(&mut self, kind: Kind, neighbor: usize, line: usize) -> usize {
         let name = unique_name(&[kind.preset().name], &mut self.names);
         let regions = self.groups[neighbor].regions.iter().take(1).copied().collect();
-        self.groups.push(Group {
-            title: name.clone(),
-            name,
-            kind,
-            preset: kind.preset(),
-            count: default_count(kind),
-            regions,
-            pools: None,
-            line,
-        });
+        let count = default_count(kind);
+        let title = name.clone();
+        self.groups.push(Group { title, name, kind, preset: kind.preset(), count, regions, pools: None, line });
         self.groups.len() - 1
     }
 
@@ -388,12 +372,6 @@ impl Design {
     pub fn note(&mut self, line: usize, kind: NoteKind, corrections: &[Correction]) {
         self.notes.push(Note { line, kind, corrections: corrections.to_vec() });
     }
-}
-
-/// Why an edge cannot become a call.
-enum Refusal {
-    Cycle,
-    Kinds(&'static str),
 }
 
 fn default_count(kind: Kind) -> u32 {

@@ -1,12 +1,17 @@
 //! The other readings that a note offers, each one click away.
+#![cfg_attr(not(target_arch = "wasm32"), allow(dead_code, reason = "only the page corrects guesses"))]
 
 use super::arrows::{Direction, Mode};
 use super::guesses::Guesses;
 use super::kinds::Kind;
+use super::questions::Question;
+use super::{Diagram, DiagramError};
 
-/// The index is that of an edge or a node of the flowchart.
+/// The index is that of an edge, a node or a subgraph of the flowchart.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Correction {
+    Answer(Question, usize, bool),
+    Region(usize, bool),
     Mode(usize, Mode),
     Direction(usize, Direction),
     Kind(usize, Kind),
@@ -20,23 +25,11 @@ pub enum Correction {
 }
 
 impl Correction {
-    /// Returns whether it is about something that was drawn, and not about a group that the import added.
-    pub(super) fn applies_to(self, guesses: &Guesses) -> bool {
-        match self {
-            Self::Kind(node, _)
-            | Self::Passive(node, _)
-            | Self::Entry(node, _)
-            | Self::Pools(node, _)
-            | Self::Separate(node)
-            | Self::Single(node) => node < guesses.nodes.len(),
-            Self::Mode(..) | Self::Direction(..) | Self::NoTypes => true,
-        }
-    }
-
     /// Returns the text of its button.
-    #[cfg(any(target_arch = "wasm32", test))]
     pub fn title(self) -> &'static str {
         match self {
+            Self::Answer(.., true) | Self::Region(_, true) => "Yes",
+            Self::Answer(.., false) | Self::Region(_, false) => "No",
             Self::Mode(_, Mode::Required) => "Make it required",
             Self::Mode(_, Mode::Optional) => "Make it optional",
             Self::Mode(_, Mode::Asynchronous) => "Make it asynchronous",
@@ -58,18 +51,26 @@ impl Correction {
         }
     }
 
-    #[cfg(any(target_arch = "wasm32", test))]
-    pub fn apply(self, guesses: &Guesses) -> Guesses {
-        let mut guesses = guesses.clone();
+    pub(super) fn apply(self, guesses: &mut Guesses) {
+        if let Self::Mode(edge, _) | Self::Direction(edge, _) = self {
+            guesses.arrows[edge].is_settled = true;
+        }
         match self {
+            Self::Answer(..) => {}
+            Self::Region(subgraph, is_region) => guesses.subgraphs[subgraph].is_region = is_region,
             Self::Mode(edge, mode) => {
-                let arrow = &mut guesses.arrows[edge];
-                arrow.mode = mode;
-                arrow.is_fallback = false;
-                arrow.main = None;
+                guesses.arrows[edge].mode = mode;
+                guesses.arrows[edge].is_fallback = false;
+                guesses.arrows[edge].main = None;
             }
             Self::Direction(edge, direction) => guesses.arrows[edge].direction = direction,
-            Self::Kind(node, kind) => guesses.nodes[node].kind = kind,
+            Self::Kind(node, kind) => {
+                guesses.nodes[node].kind = kind;
+                guesses.nodes[node].is_declared = true;
+                guesses.nodes[node].is_passive = false;
+                let bypasses = guesses.arrows.iter_mut().filter(|arrow| arrow.main == Some(node) && !arrow.is_fallback);
+                bypasses.for_each(|arrow| arrow.main = None);
+            }
             Self::Passive(node, is_passive) => guesses.nodes[node].is_passive = is_passive,
             Self::Entry(node, is_entry) => guesses.nodes[node].is_entry = is_entry,
             Self::Pools(node, pools) => guesses.nodes[node].pools = Some(pools),
@@ -77,6 +78,15 @@ impl Correction {
             Self::Single(node) => guesses.nodes[node].count = None,
             Self::NoTypes => guesses.has_types = false,
         }
-        guesses
+    }
+}
+
+impl Diagram {
+    pub fn corrected(&self, correction: Correction) -> Result<Diagram, DiagramError> {
+        let mut flowchart = self.flowchart.clone();
+        if let Correction::Answer(question, index, answer) = correction {
+            flowchart.annotate(index, question.label(answer));
+        }
+        Diagram::build(flowchart, [&self.corrections[..], &[correction]].concat())
     }
 }

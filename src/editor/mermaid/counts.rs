@@ -20,16 +20,6 @@ pub enum Count {
     Unclear,
 }
 
-impl Count {
-    pub fn replicas(self) -> u32 {
-        match self {
-            Count::Exactly(count) => count,
-            Count::Several => SEVERAL,
-            Count::Unclear => 1,
-        }
-    }
-}
-
 /// Reads "x3", "3x", "3 replicas", "3 app servers", "replicas: 3" or "× N". A range gives its lower end.
 pub fn replicas(label: &str) -> Option<Count> {
     let text = normalize(label);
@@ -97,11 +87,8 @@ fn read_number(token: &str) -> Option<Count> {
     }
     let mut count: u32 = 0;
     for c in number.chars() {
-        count = if c == 'k' {
-            count.saturating_mul(1000)
-        } else {
-            count.saturating_mul(10).saturating_add(c.to_digit(10)?)
-        };
+        let (factor, digit) = if c == 'k' { (1000, 0) } else { (10, c.to_digit(10)?) };
+        count = count.saturating_mul(factor).saturating_add(digit);
     }
     (count > 0).then_some(Count::Exactly(count))
 }

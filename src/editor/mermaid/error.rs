@@ -30,20 +30,6 @@ pub enum ErrorKind {
     Invalid(Problem),
 }
 
-impl ErrorKind {
-    fn problem_kind(&self) -> ProblemKind {
-        match self {
-            Self::NotAFlowchart(_) => ProblemKind::WrongFormat,
-            Self::ExpectedNode(_) | Self::ExpectedArrow(_) | Self::Unclosed(_) | Self::EndWithoutSubgraph => {
-                ProblemKind::Syntax
-            }
-            Self::TooManyNodes(_) | Self::TooManyArrows(_) | Self::TooManySubgraphs(_) => ProblemKind::LimitExceeded,
-            Self::NoCalls => ProblemKind::Empty,
-            Self::Invalid(problem) => problem.kind,
-        }
-    }
-}
-
 impl fmt::Display for ErrorKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&match self {
@@ -66,6 +52,14 @@ impl fmt::Display for ErrorKind {
 
 impl DiagramError {
     pub fn problem(&self) -> Problem {
-        Problem::of(self.kind.problem_kind(), tr!("line {}", self.line), self.kind.to_string())
+        use ErrorKind::*;
+        let kind = match &self.kind {
+            NotAFlowchart(_) => ProblemKind::WrongFormat,
+            ExpectedNode(_) | ExpectedArrow(_) | Unclosed(_) | EndWithoutSubgraph => ProblemKind::Syntax,
+            TooManyNodes(_) | TooManyArrows(_) | TooManySubgraphs(_) => ProblemKind::LimitExceeded,
+            NoCalls => ProblemKind::Empty,
+            Invalid(problem) => problem.kind,
+        };
+        Problem::of(kind, tr!("line {}", self.line), self.kind.to_string())
     }
 }

@@ -16,7 +16,7 @@ pub enum Shape {
     Other,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Node {
     pub id: String,
     /// Plain text, in lines. Empty if the node shows its ID.
@@ -53,7 +53,7 @@ pub struct Edge {
     pub line: usize,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Subgraph {
     pub id: String,
     pub title: String,
@@ -61,7 +61,7 @@ pub struct Subgraph {
     pub line: usize,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Flowchart {
     pub title: String,
     pub first_line: usize,
@@ -71,6 +71,17 @@ pub struct Flowchart {
 }
 
 impl Flowchart {
+    /// Adds a `:::class` to a node, or else words to an edge and its repetitions.
+    pub fn annotate(&mut self, index: usize, label: &str) {
+        if let Some(class) = label.strip_prefix(":::") {
+            return self.nodes[index].classes.push(class.to_owned());
+        }
+        let Edge { from, to, .. } = self.edges[index];
+        for edge in self.edges.iter_mut().filter(|edge| (edge.from, edge.to) == (from, to)) {
+            super::words::append(&mut edge.label, label);
+        }
+    }
+
     /// Returns the subgraphs around a node, innermost first.
     pub fn subgraphs_of(&self, node: usize) -> impl Iterator<Item = usize> {
         std::iter::successors(self.nodes[node].subgraph, |inner| self.subgraphs[*inner].parent)
@@ -107,11 +118,8 @@ impl Flowchart {
         for edge in &self.edges {
             let targets = ends(edge.to, |inner| inner.to);
             for from in ends(edge.from, |inner| inner.from) {
-                edges.extend(targets.iter().map(|to| Edge {
-                    from: new_index(from),
-                    to: new_index(*to),
-                    ..edge.clone()
-                }));
+                let from = new_index(from);
+                edges.extend(targets.iter().map(|to| Edge { from, to: new_index(*to), ..edge.clone() }));
             }
             if edges.len() > MAX_EDGES {
                 return Err(DiagramError { line: edge.line, kind: ErrorKind::TooManyArrows(MAX_EDGES) });

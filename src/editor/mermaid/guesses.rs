@@ -5,6 +5,7 @@ use super::counts::{Count, replicas};
 use super::flowchart::Flowchart;
 use super::kinds::{FRONTEND_WORDS, Kind, declared_kind, guess_kinds};
 use super::meanings::{Meanings, role_in};
+use super::questions::Question;
 use super::roles;
 use super::words::{has_phrase, has_word, slug, unique_name};
 
@@ -29,6 +30,8 @@ pub struct NodeGuess {
     /// The name of its group.
     pub name: String,
     pub kind: Kind,
+    /// Whether a class or the user has chosen its kind.
+    pub is_declared: bool,
     /// The replicas, if the label gives them.
     pub count: Option<Count>,
     /// The meanings of the word in its label that gives it a role, such as "standby".
@@ -66,14 +69,12 @@ pub struct Guesses {
 impl Guesses {
     pub(super) fn new(flowchart: &Flowchart) -> Guesses {
         let mut names = Vec::new();
-        let labels: Vec<&str> =
-            flowchart.nodes.iter().map(|node| if node.label.is_empty() { &*node.id } else { &node.label }).collect();
-        let short_names: Vec<String> =
-            labels.iter().map(|label| slug(label.lines().next().unwrap_or_default())).collect();
+        let short_names: Vec<String> = flowchart.nodes.iter().map(|node| slug(node.title())).collect();
         let dots_matter = 2 * flowchart.edges.iter().filter(|edge| edge.is_dotted).count() <= flowchart.edges.len();
         let arrows: Vec<ArrowGuess> = flowchart.edges.iter().map(|edge| ArrowGuess::new(edge, dots_matter)).collect();
         let kinds = guess_kinds(flowchart, &arrows, &short_names);
-        let nodes = flowchart.nodes.iter().zip(&labels).enumerate().map(|(index, (node, label))| {
+        let nodes = flowchart.nodes.iter().enumerate().map(|(index, node)| {
+            let label = if node.label.is_empty() { &node.id } else { &node.label };
             let (first_line, whole) = (label.lines().next().unwrap_or_default(), label.replace('\n', " "));
             let is_ambiguous = short_names.iter().filter(|other| **other == short_names[index]).count() > 1;
             let title = if is_ambiguous { whole.clone() } else { first_line.to_owned() };
@@ -94,16 +95,20 @@ impl Guesses {
             let is_passive =
                 declared.is_none() && (is_directory && !is_group || is_passive(flowchart, index, first_line));
             let is_entry = kind == Kind::Balancer || kind == Kind::Service && has_word(first_line, FRONTEND_WORDS);
+            let is_given = |answer: &bool| {
+                node.classes.iter().any(|class| *class == Question::Pools.label(*answer)[":::".len()..])
+            };
             NodeGuess {
                 title,
                 name,
                 kind,
+                is_declared: declared.is_some(),
                 count: replicas(label),
                 role: role_in(label),
                 is_passive,
                 is_directory,
                 is_entry,
-                pools: None,
+                pools: [true, false].into_iter().find(is_given),
                 is_separate: false,
             }
         });

@@ -29,22 +29,18 @@ pub enum Kind {
 }
 
 impl Kind {
-    pub const ALL: [Kind; 10] = [
-        Kind::Clients,
-        Kind::Balancer,
-        Kind::Limiter,
-        Kind::Service,
-        Kind::Cache,
-        Kind::Database,
-        Kind::Queue,
-        Kind::Log,
-        Kind::Worker,
-        Kind::External,
-    ];
+    pub const ALL: [Kind; 10] = {
+        use Kind::*;
+        [Clients, Balancer, Limiter, Service, Cache, Database, Queue, Log, Worker, External]
+    };
 
     /// Returns the kind whose rules for arrows apply. A log is connected like a queue.
     pub(super) fn role(self) -> Kind {
         if self == Kind::Log { Kind::Queue } else { self }
+    }
+
+    pub(super) fn is_store(self) -> bool {
+        matches!(self.role(), Kind::Cache | Kind::Database | Kind::Queue)
     }
 
     pub(super) fn has_routes(self) -> bool {
@@ -134,16 +130,13 @@ pub(super) fn guess_kinds(flowchart: &Flowchart, arrows: &[ArrowGuess], names: &
             roles[node] = labels::store_kind(flowchart, arrows, node, &roles).unwrap_or(roles[node]);
         }
     }
+    let balances = |node: usize| calls_only_copies(flowchart, node, &roles, names);
     let guess = |node: usize| match (declared_kind(&flowchart.nodes[node].classes), roles[node]) {
         (Some(kind), _) => kind,
         _ if by_text[node] == Kind::Log => Kind::Log,
         (None, Kind::Service | Kind::Worker) if labels::takes_jobs(flowchart, arrows, node, &roles) => Kind::Worker,
         (None, Kind::Service) if is_client(flowchart, node, &roles) => Kind::Clients,
-        (None, Kind::Service)
-            if calls_only_copies(flowchart, node, &roles, names) && !labels::has_fallback(flowchart, arrows, node) =>
-        {
-            Kind::Balancer
-        }
+        (None, Kind::Service) if balances(node) && !labels::has_fallback(flowchart, arrows, node) => Kind::Balancer,
         _ => kind_by_arrows(flowchart, node, &roles),
     };
     nodes.map(guess).collect()
@@ -205,12 +198,16 @@ fn is_client(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> bool {
             || flowchart.callers(*callee).iter().any(|other| kinds[*other] == Kind::Clients)
     };
     let title = flowchart.nodes[node].title();
-    let services = callees.iter().filter(|callee| kinds[**callee] == Kind::Service).count();
+    let is_app = has_word(title, FRONTEND_WORDS)
+        && (callees.len() > 1 || callees.iter().any(|callee| kinds[*callee].has_routes()))
+        || split(&flowchart.nodes[node].label, "/(\n")
+            .into_iter()
+            .any(|part| kind_by_words(part) == Some(Kind::Clients));
     let is_unknown = kind_by_words(title).is_none();
     flowchart.callers(node).is_empty()
         && !callees.is_empty()
         && (is_unknown && (has_word(title, SOURCE_WORDS) || callees.iter().all(is_entry))
-            || has_word(title, FRONTEND_WORDS) && services > 1 && services == callees.len())
+            || is_app && callees.iter().all(|callee| kinds[*callee] == Kind::Service || kinds[*callee].has_routes()))
 }
 
 pub(super) fn kind_by_words(phrase: &str) -> Option<Kind> {
@@ -228,7 +225,8 @@ pub(super) fn kind_by_words(phrase: &str) -> Option<Kind> {
         let position =
             |list: &str| list.split(' ').filter(|word| !word.is_ascii()).filter_map(|word| lowercase.rfind(word)).max();
         let by_text = table.iter().filter(|(_, list)| position(list).is_some()).max_by_key(|(_, list)| position(list));
-        by_word.or(by_text).map(|(kind, _)| *kind)
+        let ending = by_text.filter(|(kind, _)| *kind != Kind::Service && !phrase.ends_with(|c: char| c.is_ascii()));
+        ending.or(by_word).or(by_text).map(|(kind, _)| *kind)
     };
     let is_client_app = has_word(phrase, "mobile ios android client") && has_word(phrase, "app application");
     match (last_in(&NOUNS), last_in(&PRODUCTS)) {
@@ -268,10 +266,10 @@ fn kind_by_arrows(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> Kind {
             && callees.contains(&cache)
             && !callees.iter().any(is_queue)
     };
-    let is_store = |kind: &Kind| matches!(kind, Kind::Cache | Kind::Database | Kind::Queue);
-    let stores = callees.iter().filter(|kind| is_store(kind)).count();
+    let stores = callees.iter().filter(|kind| kind.is_store()).count();
     let has_queue = edges.iter().any(|edge| edge.to == node && kinds[edge.from] == Kind::Queue);
     let is_named_worker = has_word(flowchart.nodes[node].title(), "worker consumer");
+    let calls_directly = !callees.is_empty() && !callees.contains(&Kind::Balancer);
     let mut others = 0..kinds.len();
     match kinds[node] {
         // A "worker service" polls the queue that it points to.
@@ -287,14 +285,10 @@ fn kind_by_arrows(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> Kind {
         Kind::Balancer if callees.is_empty() && callers.contains(&Kind::Service) => Kind::External,
         Kind::Balancer | Kind::Limiter if callees.is_empty() || 2 * stores > callees.len() => Kind::Service,
         // "Users" behind a gateway is the service for users.
-        Kind::Clients if !callers.is_empty() && !callees.is_empty() && callees.iter().all(is_store) => Kind::Service,
+        Kind::Clients if !callers.is_empty() && !callees.is_empty() && stores == callees.len() => Kind::Service,
         Kind::Clients if callees.is_empty() && callers.contains(&Kind::Balancer) => Kind::Service,
         // An "API client" is a part of a service.
-        Kind::Clients
-            if !callees.is_empty() && !callees.contains(&Kind::Balancer) && is_called_early(flowchart, node, kinds) =>
-        {
-            Kind::Service
-        }
+        Kind::Clients if calls_directly && is_called_early(flowchart, node, kinds) => Kind::Service,
         kind => kind,
     }
 }

@@ -1,7 +1,7 @@
 //! Chooses the request rate of an imported design, so that it starts healthy.
 //!
 //! By Little's law, a group's utilization is its request rate times the time for which a request holds a thread, divided by
-//! its threads. Caches are assumed to miss, so the estimate errs on the safe side.
+//! its threads. Caches are assumed to be down, so the estimate errs on the safe side.
 
 use crate::editor::design::new_group;
 use crate::editor::path;
@@ -9,7 +9,7 @@ use crate::scenario::schema;
 use crate::sim::Micros;
 
 use super::REGION_ROUND_TRIP;
-use super::calls::Design;
+use super::calls::{Call, Design};
 use super::kinds::Kind;
 use super::routes::Routing;
 
@@ -20,6 +20,19 @@ const MAX_UTILIZATION: f64 = 0.6;
 const WRITE_FRACTION: f64 = 0.1;
 /// The round trip of a new arrow.
 const ROUND_TRIP: Micros = Micros::ms(10);
+/// The timeout of a cache-aside lookup, beyond the round trip. A long one would fill the threads while the cache is down.
+const LOOKUP_TIMEOUT: Micros = Micros::ms(40);
+
+pub fn lookup_timeout(design: &Design, call: &Call) -> Option<Micros> {
+    let is_lookup = design.is_cache_aside(call.to) && design.groups[call.from].kind.has_call_settings();
+    is_lookup.then(|| round_trip(design, call) + LOOKUP_TIMEOUT)
+}
+
+fn round_trip(design: &Design, call: &Call) -> Micros {
+    let (caller, callee) = (&design.groups[call.from], &design.groups[call.to]);
+    let is_remote = caller.regions.iter().any(|region| callee.regions.iter().any(|other| other != region));
+    if is_remote { ROUND_TRIP + REGION_ROUND_TRIP } else { ROUND_TRIP }
+}
 
 /// Returns the requests per second of each client node.
 pub fn sustainable_rate(design: &Design, routing: &Routing) -> f64 {
@@ -27,29 +40,23 @@ pub fn sustainable_rate(design: &Design, routing: &Routing) -> f64 {
     let presets: Vec<_> = groups.iter().map(|group| new_group("", group.preset)).collect();
     let mean_service = |preset| path::get(preset, "service.exponential.mean").and_then(|mean| schema::read(mean).ok());
     let service_times: Vec<f64> = presets.iter().map(|preset| mean_service(preset).map_or(0.0, seconds)).collect();
-    let calls = design.calls.iter().enumerate();
-    let shares: Vec<f64> = calls
-        .map(|(index, call)| routing.fraction(design, index).unwrap_or_else(|| share(design, call.from, call.to)))
-        .collect();
+    let has_writers = design.calls.iter().any(|call| routing.only_writes[call.from]);
+    let writes = if has_writers { 1.0 } else { WRITE_FRACTION };
+    let fraction = |(index, call)| routing.fraction(design, index).unwrap_or_else(|| share(design, call, writes));
+    let shares: Vec<f64> = design.calls.iter().enumerate().map(fraction).collect();
 
-    // The requests that reach each group for a rate of 1, and its response time. The calls have no cycle, so both settle.
-    let mut arrivals = vec![0.0; groups.len()];
-    let mut times = vec![0.0; groups.len()];
-    for _ in groups {
-        let mut next_arrivals: Vec<f64> =
-            groups.iter().map(|group| if group.kind == Kind::Clients { f64::from(group.count) } else { 0.0 }).collect();
-        let mut next_times = service_times.clone();
-        for (call, share) in design.calls.iter().zip(&shares) {
-            let (caller, callee) = (&groups[call.from], &groups[call.to]);
-            next_arrivals[call.to] += arrivals[call.from] * share;
-            let is_remote = caller.regions.iter().any(|region| callee.regions.iter().any(|other| other != region));
-            let round_trip = seconds(ROUND_TRIP) + if is_remote { seconds(REGION_ROUND_TRIP) } else { 0.0 };
-            if caller.kind != Kind::Queue {
-                next_times[call.from] += share * (round_trip + times[call.to]);
-            }
-        }
-        arrivals = next_arrivals;
-        times = next_times;
+    // The requests that reach each group for a rate of 1, and its response time.
+    let order: Vec<usize> = design.callers_first().into_iter().flat_map(|group| design.calls_of(group)).collect();
+    let mut arrivals: Vec<f64> =
+        groups.iter().map(|group| if group.kind == Kind::Clients { f64::from(group.count) } else { 0.0 }).collect();
+    for index in order.iter().copied() {
+        arrivals[design.calls[index].to] += arrivals[design.calls[index].from] * shares[index];
+    }
+    let mut times = service_times.clone();
+    for index in order.into_iter().rev().filter(|index| groups[design.calls[*index].from].kind != Kind::Queue) {
+        let call = &design.calls[index];
+        let wait = lookup_timeout(design, call).unwrap_or(round_trip(design, call));
+        times[call.from] += shares[index] * (seconds(wait) + times[call.to]);
     }
 
     let limits = groups.iter().enumerate().filter(|(index, _)| service_times[*index] > 0.0).map(|(index, group)| {
@@ -64,10 +71,10 @@ pub fn sustainable_rate(design: &Design, routing: &Routing) -> f64 {
 }
 
 /// Returns the fraction of a caller's requests that go to a callee.
-fn share(design: &Design, from: usize, to: usize) -> f64 {
+fn share(design: &Design, &Call { from, to, .. }: &Call, writes: f64) -> f64 {
     let is_local = |callee: &usize| design.groups[*callee].regions == design.groups[from].regions;
     match (design.groups[from].kind, design.groups[to].kind) {
-        (Kind::Service | Kind::External, Kind::Queue) => WRITE_FRACTION,
+        (Kind::Service | Kind::External, Kind::Queue) => writes,
         (Kind::Service | Kind::External | Kind::Worker, _) => 1.0,
         // Every consumer group gets every record.
         _ if design.groups[from].preset.kind == Kind::Log.preset().kind => 1.0,

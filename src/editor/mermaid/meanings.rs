@@ -50,7 +50,7 @@ const VOCABULARY: [(Meaning, &str); 25] = [
     (
         Meaning::Traffic,
         "http https grpc rpc rest graphql tcp udp tls mtls ssl ws wss websocket json sql jdbc amqp api port call request \
-         query queries forward proxy route traffic round robin get post put patch delete cache miss lookup login logout",
+         query queries forward proxy route traffic round robin get post put patch delete cache aside through miss lookup login logout",
     ),
     (Meaning::Negation, "no not non never without dont doesnt"),
     (Meaning::Condition, "if when on upon after"),
@@ -113,9 +113,7 @@ impl Meanings {
     }
 
     pub fn has_any(self, meanings: &[Meaning]) -> bool {
-        let mut others = Meanings::default();
-        others.add_if(true, meanings);
-        self.overlaps(others)
+        meanings.iter().any(|meaning| self.has(*meaning))
     }
 
     pub fn overlaps(self, other: Meanings) -> bool {
@@ -161,12 +159,7 @@ pub fn terms(label: &str) -> Vec<Term> {
             push_word(&mut terms, word);
         }
         // Other scripts have no spaces between their words.
-        let mut rest = String::new();
-        for c in fold_accents(token).chars() {
-            if c.is_alphabetic() && !c.is_ascii() {
-                rest.push(c);
-            }
-        }
+        let rest: String = fold_accents(token).chars().filter(|c| c.is_alphabetic() && !c.is_ascii()).collect();
         if !rest.is_empty() {
             push_word(&mut terms, rest);
         }

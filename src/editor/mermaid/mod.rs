@@ -10,6 +10,7 @@
 //! calls     turns the edges into calls that the simulator allows, and notes every change
 //! routes    derives the request types, and which calls carry them
 //! settings  writes the settings of each call, and notes the words that changed none
+//! questions lists the guesses that change the table of losses
 //! load      chooses a request rate that the design can serve
 //! ```
 //!
@@ -27,6 +28,7 @@ mod kinds;
 mod load;
 mod meanings;
 mod notes;
+mod questions;
 mod roles;
 mod routes;
 mod settings;
@@ -43,31 +45,32 @@ use crate::scenario::schema::Schema;
 use crate::scenario::{Document, Problem, RecordingOptions, Tree};
 use crate::sim::CompactSort;
 
-use super::design::{DEFAULT_CHARTS, group_index, new_group, parse, text};
+use super::design::{DEFAULT_CHARTS, new_group, parse, text};
 use super::path;
 use super::regions::{LOCAL_ROUND_TRIP, REGION_ROUND_TRIP};
 use super::start::empty_design;
 use calls::Design;
-use corrections::Correction;
+pub(crate) use corrections::Correction;
 pub(crate) use error::DiagramError;
 use error::ErrorKind;
 pub(crate) use export::to_mermaid;
 use flowchart::Flowchart;
-pub(crate) use guesses::Guesses;
+use guesses::Guesses;
 pub(crate) use kinds::Kind;
 pub(crate) use notes::Note;
-use notes::NoteKind;
 use routes::Routing;
 
 const MAX_TITLE_CHARS: usize = 80;
 
 /// A flowchart, what was guessed about it, and the architecture that results.
-#[cfg_attr(not(any(target_arch = "wasm32", test)), expect(dead_code, reason = "only the page corrects guesses"))]
+#[cfg_attr(not(target_arch = "wasm32"), allow(dead_code, reason = "only the page corrects guesses"))]
 pub(crate) struct Diagram {
-    flowchart: Rc<Flowchart>,
+    flowchart: Flowchart,
+    corrections: Vec<Correction>,
     pub guesses: Guesses,
     /// Where the architecture differs from the flowchart.
-    notes: Vec<Note>,
+    pub notes: Vec<Note>,
+    pub questions: Vec<Note>,
     pub document: Rc<Document>,
 }
 
@@ -79,50 +82,42 @@ impl Diagram {
         if matches!(Input::parse(text, None, &RecordingOptions::default()), Ok(Input::Scenario(_))) {
             return None;
         }
-        Some(source.and_then(|source| syntax::parse(&source)).and_then(|flowchart| {
-            let guesses = Guesses::new(&flowchart);
-            Diagram::build(Rc::new(flowchart), guesses)
-        }))
-    }
-
-    /// Returns the architecture of the same flowchart with corrected guesses.
-    #[cfg(any(target_arch = "wasm32", test))]
-    pub fn with_guesses(&self, guesses: Guesses) -> Result<Diagram, DiagramError> {
-        Diagram::build(self.flowchart.clone(), guesses)
-    }
-
-    /// Returns the notes, the riskiest first.
-    pub fn notes(&self) -> Vec<&Note> {
-        let mut notes: Vec<&Note> = self.notes.iter().collect();
-        notes.compact_sort_by_key(|note| note.kind.rank());
-        notes
+        Some(source.and_then(|source| syntax::parse(&source)).and_then(|chart| Diagram::build(chart, Vec::new())))
     }
 
     pub fn warnings(&self) -> Vec<Problem> {
-        self.notes().into_iter().map(Note::warning).collect()
+        self.questions.iter().chain(&self.notes).map(Note::warning).collect()
     }
 
-    fn build(flowchart: Rc<Flowchart>, guesses: Guesses) -> Result<Diagram, DiagramError> {
+    fn build(flowchart: Flowchart, corrections: Vec<Correction>) -> Result<Diagram, DiagramError> {
+        let mut guesses = Guesses::new(&flowchart);
+        corrections.iter().for_each(|correction| correction.apply(&mut guesses));
+        // Only the calls show who consumes from a queue.
+        let draft = Design::new(&flowchart, &guesses);
+        for (index, node) in guesses.nodes.iter_mut().enumerate() {
+            let has_subscribers = routes::has_different_services(&draft, index)
+                || draft.callees(index).count() > 1
+                    && draft.callees(index).any(|worker| worker >= flowchart.nodes.len());
+            if node.kind == Kind::Queue && !node.is_declared && has_subscribers {
+                node.kind = Kind::Log;
+            }
+        }
         let mut design = Design::new(&flowchart, &guesses);
         let error = |kind| DiagramError { line: flowchart.first_line, kind };
         if design.calls.is_empty() {
             return Err(error(ErrorKind::NoCalls));
         }
+        design.ask_about_nodes(&flowchart, &guesses);
         let routing = Routing::new(&mut design, guesses.has_types);
-        for index in 0..design.groups.len() {
-            let (group, mix) = (&design.groups[index], routing.mix(index));
-            if group.kind == Kind::Clients && !mix.is_empty() {
-                design.note(group.line, NoteKind::Mix(group.title.clone(), mix), &[Correction::NoTypes]);
-            }
-        }
+        design.ask_about_arrows(&flowchart, &guesses);
         for call in 0..design.calls.len() {
             settings::note_call(&mut design, &routing, call);
         }
-        design.notes.iter_mut().for_each(|note| note.corrections.retain(|correction| correction.applies_to(&guesses)));
         design.notes.compact_sort_by_key(|note| note.line);
         let document = Document::from_json(&to_tree(&flowchart, &guesses, &design, &routing).json())
             .map_err(|mut problems| error(ErrorKind::Invalid(problems.swap_remove(0))))?;
-        Ok(Diagram { flowchart, guesses, notes: design.notes, document: Rc::new(document) })
+        let Design { notes, questions, .. } = design;
+        Ok(Diagram { flowchart, corrections, guesses, notes, questions, document: Rc::new(document) })
     }
 }
 
@@ -135,8 +130,8 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design, routing: &
     }
     let rate = load::sustainable_rate(design, routing);
     // As in the editor, clients come first.
-    let (clients, others): (Vec<_>, Vec<_>) = design.used_groups().partition(|group| group.kind == Kind::Clients);
-    for group in clients.into_iter().chain(others) {
+    let (clients, others): (Vec<_>, Vec<_>) = design.used_groups().partition(|(_, group)| group.kind == Kind::Clients);
+    for (index, group) in clients.into_iter().chain(others) {
         let mut fields = new_group(&group.name, group.preset);
         path::set(&mut fields, "count", group.count.to_tree());
         // A name has only ASCII letters.
@@ -148,31 +143,28 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design, routing: &
         }
         if group.kind == Kind::Clients {
             path::set(&mut fields, "config.rate", rate.to_tree());
+            if !routing.mix(index).is_empty() {
+                path::set(&mut fields, "config.mix", text(&routing.mix(index)));
+            }
+            if routing.only_writes[index] {
+                path::set(&mut fields, "config.write_fraction", 1.0_f64.to_tree());
+            }
+        }
+        if design.balances_across_regions(index) {
+            path::set(&mut fields, "config.choice", text("nearest"));
         }
         path::push(&mut tree, "groups", fields);
     }
-    let is_used = |region: &usize| design.used_groups().any(|group| group.regions.contains(region));
+    let is_used = |region: &usize| design.used_groups().any(|(_, group)| group.regions.contains(region));
     let regions: Vec<usize> = (0..guesses.subgraphs.len()).filter(is_used).collect();
     for region in &regions {
         let round_trip = |other| if other == region { LOCAL_ROUND_TRIP } else { REGION_ROUND_TRIP }.to_tree();
-        let fields = vec![
-            ("name".into(), text(&guesses.subgraphs[*region].name)),
-            ("round_trip".into(), Tree::List(regions.iter().map(round_trip).collect())),
-        ];
+        let mut fields = vec![("name".into(), text(&guesses.subgraphs[*region].name))];
+        fields.push(("round_trip".into(), Tree::List(regions.iter().map(round_trip).collect())));
         path::push(&mut tree, "regions", Tree::Fields(fields));
     }
     for call in 0..design.calls.len() {
         settings::write_call(&mut tree, design, routing, call);
-    }
-    for group in 0..design.groups.len() {
-        let Some(index) = group_index(&tree, &design.groups[group].name) else { continue };
-        if design.balances_across_regions(group) {
-            path::set(&mut tree, &format!("groups[{index}].config.choice"), text("nearest"));
-        }
-        let mix = routing.mix(group);
-        if design.groups[group].kind == Kind::Clients && !mix.is_empty() {
-            path::set(&mut tree, &format!("groups[{index}].config.mix"), text(&mix));
-        }
     }
     path::set(&mut tree, "vitals", parse(DEFAULT_CHARTS));
     tree

@@ -5,6 +5,7 @@ use std::fmt;
 use crate::scenario::{Problem, ProblemKind};
 
 use super::corrections::Correction;
+use super::questions::Question;
 
 /// A way in which the architecture differs from the flowchart.
 #[derive(Clone, Debug, PartialEq)]
@@ -16,13 +17,29 @@ pub struct Note {
 
 impl Note {
     pub fn warning(&self) -> Problem {
-        Problem::of(self.kind.problem_kind(), tr!("line {}", self.line), self.kind.to_string())
+        use NoteKind::*;
+        let mut text = self.kind.to_string();
+        if let NoteKind::Question(question, ..) = self.kind {
+            // The quotes keep a label from being translated.
+            let [yes, no] = [true, false].map(|answer| format!("“{}”", question.label(answer)));
+            let place = if yes.contains(':') { "after the node" } else { "on the arrow" };
+            text = tr!("{text} Write {yes} (yes) or {no} (no) {place}.");
+        }
+        let kind = match self.kind {
+            Reply(..) | Cycle(..) | Impossible(..) | Removed(..) => ProblemKind::Skipped,
+            IgnoredWords(..) | UnclearCount(..) | Passive(_) => ProblemKind::Skipped,
+            Idle(_) | Unconnected(_) => ProblemKind::IdleComponent,
+            _ => ProblemKind::Adjusted,
+        };
+        Problem::of(kind, tr!("line {}", self.line), text)
     }
 }
 
-/// The texts are titles: the two ends of an arrow as drawn, or one node.
+/// The texts are titles: the two ends of an arrow as drawn, or one node. A number is the replicas that a node got.
 #[derive(Clone, Debug, PartialEq)]
 pub enum NoteKind {
+    /// With the answer that was assumed.
+    Question(Question, [String; 2], bool),
     Reply(String, String),
     Cycle(String, String),
     Impossible(String, String, &'static str),
@@ -48,116 +65,55 @@ pub enum NoteKind {
     /// A database that holds jobs.
     QueueByLabels(String),
     Optional(String, String),
-    Asynchronous(String, String),
     /// The clients and their mix.
     Mix(String, String),
     EqualShares(String),
     Pool(String),
-    /// A proxy whose callees differ only in their names.
-    Routed(String),
-    /// With the replicas that it got.
     SeveralReplicas(String, u32),
-    /// With the replicas that it got.
     FewerReplicas(String, u32),
-    /// With the replicas that it got.
     UnclearCount(String, u32),
-}
-
-impl NoteKind {
-    /// Returns 0 for the guesses that change the results most if they are wrong.
-    pub(super) fn rank(&self) -> u8 {
-        match self {
-            // These can hide a failure.
-            Self::Pool(_)
-            | Self::Optional(..)
-            | Self::Asynchronous(..)
-            | Self::Cycle(..)
-            | Self::Impossible(..)
-            | Self::Fallback(..)
-            | Self::NoFallback(..)
-            | Self::SeveralReplicas(..) => 0,
-            Self::IgnoredWords(..)
-            | Self::UnclearCount(..)
-            | Self::QueueByLabels(_)
-            | Self::Idle(_)
-            | Self::Mix(..)
-            | Self::EqualShares(_)
-            | Self::FewerReplicas(..) => 1,
-            Self::Reply(..) | Self::Passive(_) | Self::Unconnected(_) => 3,
-            _ => 2,
-        }
-    }
-
-    fn problem_kind(&self) -> ProblemKind {
-        match self {
-            Self::Reply(..)
-            | Self::Cycle(..)
-            | Self::Impossible(..)
-            | Self::IgnoredWords(..)
-            | Self::UnclearCount(..)
-            | Self::Passive(_)
-            | Self::Removed(..) => ProblemKind::Skipped,
-            Self::Reversed(..)
-            | Self::Directed(..)
-            | Self::Replica(..)
-            | Self::AddedWorker(_)
-            | Self::AddedQueue(_)
-            | Self::AddedClients(_)
-            | Self::Optional(..)
-            | Self::Asynchronous(..)
-            | Self::Fallback(..)
-            | Self::NoFallback(..)
-            | Self::QueueByLabels(_)
-            | Self::Mix(..)
-            | Self::EqualShares(_)
-            | Self::Pool(_)
-            | Self::Routed(_)
-            | Self::SeveralReplicas(..)
-            | Self::FewerReplicas(..) => ProblemKind::Adjusted,
-            Self::Idle(_) | Self::Unconnected(_) => ProblemKind::IdleComponent,
-        }
-    }
 }
 
 impl fmt::Display for NoteKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        use NoteKind::*;
         f.write_str(&match self {
-            Self::Reply(from, to) => tr!("{from} → {to} was dropped, because every call already has a reply"),
-            Self::Cycle(from, to) => tr!("{from} → {to} was dropped, because the calls would form a cycle"),
-            Self::Impossible(from, to, reason) => tr!("{from} → {to} was dropped: {reason}"),
-            Self::Removed(from, to) => tr!("{from} → {to} was left out, because it carries no user requests"),
-            Self::Routed(proxy) => tr!("the callees of {proxy} were taken for different services"),
-            Self::SeveralReplicas(title, count) => tr!("{title} has no number of replicas, and got {count}"),
-            Self::Reversed(from, to) => tr!("{from} → {to} was turned around"),
-            Self::Directed(from, to) => tr!("the line has no single direction, and became {from} → {to}"),
-            Self::Replica(replica, primary) => tr!("{replica} became a read replica of {primary}"),
-            Self::AddedWorker(queue) => tr!("a worker was added to take the jobs of {queue}"),
-            Self::AddedQueue(worker) => tr!("a queue was added in front of {worker}"),
-            Self::AddedClients(entry) => tr!("clients were added in front of {entry}"),
-            Self::Idle(title) => tr!("nothing calls {title}, so it is idle"),
-            Self::Unconnected(title) => tr!("{title} was left out, because it has no call"),
-            Self::Passive(title) => tr!("{title} was left out, because it carries no user requests"),
-            Self::IgnoredWords(from, to, words) => {
+            Question(question, [from, to], true) => tr!("{} Assumed: yes.", question.text(from, to)),
+            Question(question, [from, to], false) => tr!("{} Assumed: no.", question.text(from, to)),
+            Reply(from, to) => tr!("{from} → {to} was dropped, because every call already has a reply"),
+            Cycle(from, to) => tr!("{from} → {to} was dropped, because the calls would form a cycle"),
+            Impossible(from, to, reason) => tr!("{from} → {to} was dropped: {reason}"),
+            Removed(from, to) => tr!("{from} → {to} was left out, because it carries no user requests"),
+            SeveralReplicas(title, count) => tr!("{title} has no number of replicas, and got {count}"),
+            Reversed(from, to) => tr!("{from} → {to} was turned around"),
+            Directed(from, to) => tr!("the line has no single direction, and became {from} → {to}"),
+            Replica(replica, primary) => tr!("{replica} became a read replica of {primary}"),
+            AddedWorker(queue) => tr!("a worker was added to take the jobs of {queue}"),
+            AddedQueue(worker) => tr!("a queue was added in front of {worker}"),
+            AddedClients(entry) => tr!("clients were added in front of {entry}"),
+            Idle(title) => tr!("nothing calls {title}, so it is idle"),
+            Unconnected(title) => tr!("{title} was left out, because it has no call"),
+            Passive(title) => tr!("{title} was left out, because it carries no user requests"),
+            IgnoredWords(from, to, words) => {
                 tr!("“{words}” on {from} → {to} was not understood, or has no effect there")
             }
-            Self::Fallback(from, to, main) => {
+            Fallback(from, to, main) => {
                 tr!("{from} calls {to} only if {main} fails; the call to {main} got a circuit breaker")
             }
-            Self::NoFallback(from, to) => {
+            NoFallback(from, to) => {
                 tr!("{to} did not become a fallback: {from} calls it even while nothing fails")
             }
-            Self::QueueByLabels(title) => tr!("{title} was taken for a queue, not a database"),
-            Self::UnclearCount(title, count) => {
+            QueueByLabels(title) => tr!("{title} was taken for a queue, not a database"),
+            UnclearCount(title, count) => {
                 tr!("the number of replicas of {title} was not understood, and became {count}")
             }
-            Self::Optional(from, to) => tr!(
+            Optional(from, to) => tr!(
                 "{from} → {to} is optional: its errors are ignored, but a request still holds a thread while it waits"
             ),
-            Self::Asynchronous(from, to) => tr!("{from} → {to} is asynchronous, so no request waits for it"),
-            Self::Mix(clients, mix) => tr!("the request types of {clients} were guessed: {mix}"),
-            Self::EqualShares(proxy) => tr!("{proxy} sends an equal share of its requests to each service"),
-            Self::Pool(proxy) => tr!("the callees of {proxy} were taken for replicas of one service"),
-            Self::FewerReplicas(title, count) => tr!("{title} has only {count} replicas, which is the limit"),
+            Mix(clients, mix) => tr!("the request types of {clients} were guessed: {mix}"),
+            EqualShares(proxy) => tr!("{proxy} sends an equal share of its requests to each service"),
+            Pool(proxy) => tr!("the callees of {proxy} were taken for replicas of one service"),
+            FewerReplicas(title, count) => tr!("{title} has only {count} replicas, which is the limit"),
         })
     }
 }

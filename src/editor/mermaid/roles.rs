@@ -12,7 +12,7 @@ use crate::common::calls::service_name;
 
 use super::arrows::{Direction, Mode};
 use super::flowchart::{Edge, Flowchart};
-use super::guesses::Guesses;
+use super::guesses::{Guesses, NodeGuess};
 use super::kinds::{Kind, are_different_products, declared_kind, kind_by_words};
 use super::meanings::{Meaning, Meanings, Term, terms};
 use super::words::{before, has_word, is_listed, split};
@@ -39,6 +39,9 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
     let mut side_arrows = Vec::new();
     for (index, edge) in flowchart.edges.iter().enumerate() {
         let callee = guesses.nodes[edge.to].kind.role();
+        if may_be_bypassed(flowchart, guesses, edge) {
+            guesses.arrows[index].main = Some(edge.from);
+        }
         let arrow = &mut guesses.arrows[index];
         // "Events" that go into a database are data, not a way to call it.
         if callee == Kind::Database {
@@ -46,6 +49,9 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
         }
         if callee == Kind::Queue && arrow.meanings.has(Meaning::Optional) {
             arrow.mode = Mode::Optional;
+        }
+        if !arrow.is_settled && works_in_background(&guesses.nodes[edge.to]) {
+            arrow.mode = Mode::Asynchronous;
         }
         if names_replica(flowchart, guesses, edge.to) && primary_of(flowchart, guesses, edge.to).is_some() {
             continue;
@@ -80,6 +86,49 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
             guesses.nodes[sink].is_passive = true;
         }
     }
+    for (index, edge) in flowchart.edges.iter().enumerate() {
+        // A queue that points to its workers is not polled, so a "worker" that only points to it is a scheduler.
+        let is_worker = |node: usize| guesses.nodes[node].kind == Kind::Worker && !guesses.nodes[node].is_declared;
+        let has_workers = flowchart.callees(edge.to).into_iter().any(|node| node != edge.from && is_worker(node));
+        let is_lone = is_worker(edge.from) && !has_sibling(flowchart, edge) && flowchart.callers(edge.from).is_empty();
+        let feeds = guesses.nodes[edge.to].kind == Kind::Queue && !guesses.arrows[index].meanings.has(Meaning::Consume);
+        guesses.nodes[edge.from].is_passive |= is_lone && feeds && has_workers;
+        let is_set_apart = edge.is_dotted && guesses.arrows[index].mode == Mode::Asynchronous;
+        let is_store = matches!(guesses.nodes[edge.to].kind, Kind::Cache | Kind::Database);
+        if (is_set_apart || is_store) && may_support_proxy(flowchart, guesses, index) {
+            guesses.arrows[index].direction = Direction::Removed;
+        }
+    }
+}
+
+/// Returns whether a service is a worker whose queue is not drawn. A "payment processor" answers its caller.
+fn works_in_background(node: &NodeGuess) -> bool {
+    let is_worker = kind_by_words(&node.title) == Some(Kind::Worker) && !has_word(&node.title, "processor");
+    node.kind == Kind::Service && !node.is_declared && (is_worker || has_word(&node.title, "worker background"))
+}
+
+/// Returns whether an edge from a cache to a database may stand for the calls that services make after a miss.
+pub fn may_be_bypassed(flowchart: &Flowchart, guesses: &Guesses, edge: &Edge) -> bool {
+    let (cache, store) = (&guesses.nodes[edge.from], &guesses.nodes[edge.to]);
+    let callers = flowchart.callers(edge.from);
+    let has_services = !callers.is_empty() && callers.iter().all(|node| guesses.nodes[*node].kind.has_call_settings());
+    let is_open = !cache.is_declared && !store.is_passive && !has_word(&edge.label, "through");
+    (cache.kind, store.kind) == (Kind::Cache, Kind::Database) && has_services && is_open
+}
+
+/// Returns whether an edge leads from a proxy to a dead end beside its servers, such as a store of rate limits.
+pub fn may_support_proxy(flowchart: &Flowchart, guesses: &Guesses, index: usize) -> bool {
+    let (edge, arrow) = (&flowchart.edges[index], &guesses.arrows[index]);
+    let callee = &guesses.nodes[edge.to];
+    let is_copy =
+        |node: &usize| *node != edge.to && service_name(&guesses.nodes[*node].name) == service_name(&callee.name);
+    let is_route = arrow.share.is_some() || !arrow.endpoints.is_empty() || has_word(&edge.label, "request");
+    matches!(guesses.nodes[edge.from].kind, Kind::Balancer | Kind::Limiter)
+        && !(is_route || arrow.is_settled || arrow.is_fallback || callee.is_declared || callee.is_passive)
+        && callee.kind != Kind::Clients
+        && has_sibling(flowchart, edge)
+        && flowchart.callees(edge.to).is_empty()
+        && !flowchart.callees(edge.from).iter().any(is_copy)
 }
 
 /// Returns the store of which a node is a replica.
@@ -89,7 +138,6 @@ pub fn primary_of(flowchart: &Flowchart, guesses: &Guesses, node: usize) -> Opti
         return None;
     }
     let is_replica = names_replica(flowchart, guesses, node);
-    let is_declared = declared_kind(&flowchart.nodes[node].classes).is_some();
     let callers = flowchart.callers(node);
     let mut best = None;
     let mut best_weight = 0;
@@ -125,7 +173,7 @@ pub fn primary_of(flowchart: &Flowchart, guesses: &Guesses, node: usize) -> Opti
             || has_line && own.role.has(Meaning::Replica) && !is_peer
         {
             weight += PROOF;
-        } else if is_declared
+        } else if declared_kind(&flowchart.nodes[node].classes).is_some()
             || !(is_numbered || is_replica && is_same_product && !is_peer && !names_sink(&guess.title))
         {
             continue;
@@ -169,7 +217,7 @@ fn fallback_threshold(flowchart: &Flowchart, guesses: &Guesses, index: usize) ->
         return Some(SIMILAR_CALLEE);
     }
     // An export labels its fallbacks, and an arrow such as "10%" says which requests take it.
-    if declared_kind(&node.classes).is_some() || said.has_any(&[Meaning::Required, Meaning::Share, Meaning::Primary]) {
+    if guess.is_declared || said.has_any(&[Meaning::Required, Meaning::Share, Meaning::Primary]) {
         return None;
     }
     if guess.role.has(Meaning::Fallback) {
@@ -224,11 +272,8 @@ fn main_of(flowchart: &Flowchart, guesses: &Guesses, index: usize, needed: u32) 
             weight += likeness(flowchart, guesses, edge.to, sibling.to).weight;
             weight += STRONG_SIGN * u32::from(arrow.meanings.has(Meaning::Primary));
         }
-        for term in terms(&guess.title) {
-            if term.meanings.is_empty() && has_word(&edge.label, &term.text) {
-                weight += STRONG_SIGN;
-            }
-        }
+        let is_named = |term: &&Term| term.meanings.is_empty() && has_word(&edge.label, &term.text);
+        weight += STRONG_SIGN * terms(&guess.title).iter().filter(is_named).count() as u32;
         // Of equals, the nearest earlier arrow is the likeliest.
         if weight >= needed && (weight > best_weight || weight == best_weight && position < index) {
             best = Some(sibling.to);
@@ -248,17 +293,15 @@ fn is_sink(flowchart: &Flowchart, guesses: &Guesses, index: usize) -> bool {
     if callee.kind == Kind::Clients || is_reply {
         return false;
     }
-    let is_declared = declared_kind(&node.classes).is_some();
     // "S3 (backups)" holds nothing else, but "Postgres (daily backups)" may.
-    let mentions_sink = !is_declared && Meanings::of(&node.label).has_any(&SINK);
-    let by_name = !is_declared && names_sink(&callee.title) || mentions_sink && has_word(&node.label, STORAGE_WORDS);
+    let mentions_sink = !callee.is_declared && Meanings::of(&node.label).has_any(&SINK);
+    let by_name =
+        !callee.is_declared && names_sink(&callee.title) || mentions_sink && has_word(&node.label, STORAGE_WORDS);
     // "Orders, audit log" carries more than the log.
     let label = edge.label.replace(" and ", ",");
-    let by_label = arrow.meanings.has_any(&SINK)
-        && split(&label, ",+&/").iter().all(|part| {
-            let meanings = Meanings::of(part);
-            meanings.has_any(&SINK) || meanings.has_any(&[Meaning::Asynchronous, Meaning::Optional])
-        });
+    let is_unneeded = |part: Meanings| part.has_any(&SINK) || part.has_any(&[Meaning::Asynchronous, Meaning::Optional]);
+    let by_label =
+        arrow.meanings.has_any(&SINK) && split(&label, ",+&/").into_iter().map(Meanings::of).all(is_unneeded);
     let is_telemetry = arrow.meanings.has(Meaning::Telemetry) || Meanings::of(&callee.title).has(Meaning::Telemetry);
     let is_awaited = arrow.meanings.has_any(&[Meaning::Required, Meaning::Synchronous, Meaning::Read, Meaning::Query]);
     let is_side = has_sibling(flowchart, edge) && !is_awaited && arrow.endpoints.is_empty();
@@ -281,16 +324,10 @@ fn is_sink(flowchart: &Flowchart, guesses: &Guesses, index: usize) -> bool {
 
 /// Returns whether the last word of a title, apart from where it is stored, names a sink: "Access logs in S3".
 fn names_sink(title: &str) -> bool {
-    for Term { text, meanings } in terms(before(title, "(")).iter().rev() {
-        if meanings.has_any(&SINK) {
-            return true;
-        }
-        let is_storage = is_listed(STORAGE_WORDS, text) || kind_by_words(text) == Some(Kind::Database);
-        if !is_storage && !meanings.has(Meaning::Filler) {
-            break;
-        }
-    }
-    false
+    let is_storage = |text: &str| is_listed(STORAGE_WORDS, text) || kind_by_words(text) == Some(Kind::Database);
+    let is_subject = |term: &Term| !is_storage(&term.text) && !term.meanings.has(Meaning::Filler);
+    let last = terms(before(title, "(")).into_iter().rfind(|term| term.meanings.has_any(&SINK) || is_subject(term));
+    last.is_some_and(|term| term.meanings.has_any(&SINK))
 }
 
 fn has_sibling(flowchart: &Flowchart, edge: &Edge) -> bool {
@@ -319,12 +356,8 @@ fn likeness(flowchart: &Flowchart, guesses: &Guesses, copy: usize, original: usi
             likeness.weight += if is_subject { 2 * STRONG_SIGN } else { WEAK_SIGN };
         }
     }
-    if guesses.nodes[original].role.has(Meaning::Primary) {
-        likeness.weight += STRONG_SIGN;
-    }
     let subgraph = flowchart.nodes[copy].subgraph;
-    if subgraph.is_some() && subgraph == flowchart.nodes[original].subgraph {
-        likeness.weight += WEAK_SIGN;
-    }
+    likeness.weight += STRONG_SIGN * u32::from(guesses.nodes[original].role.has(Meaning::Primary));
+    likeness.weight += WEAK_SIGN * u32::from(subgraph.is_some() && subgraph == flowchart.nodes[original].subgraph);
     likeness
 }

@@ -10,7 +10,9 @@ use super::arrows::Endpoint;
 use super::calls::Design;
 use super::corrections::Correction;
 use super::kinds::Kind;
+use super::meanings::Meaning;
 use super::notes::NoteKind;
+use super::questions::Question;
 
 /// A type of reads is this many times as frequent as a type of writes.
 const READS_PER_WRITE: f64 = 4.0;
@@ -28,6 +30,8 @@ pub struct Routing {
     pub types: Vec<Endpoint>,
     /// One for each call.
     pub routes: Vec<Route>,
+    /// For each group, whether it routes requests, and the labels show that all are writes.
+    pub only_writes: Vec<bool>,
     /// The types that reach each group.
     arrivals: Vec<Arrivals>,
 }
@@ -36,19 +40,31 @@ impl Routing {
     /// Also notes what it has guessed.
     pub fn new(design: &mut Design, has_types: bool) -> Routing {
         let routes = design.calls.iter().map(|call| Route { types: Vec::new(), share: call.arrow.share }).collect();
-        let mut routing = Routing { types: Vec::new(), routes, arrivals: vec![Vec::new(); design.groups.len()] };
+        let arrivals = vec![Vec::new(); design.groups.len()];
+        let mut routing = Routing { types: Vec::new(), routes, only_writes: vec![false; arrivals.len()], arrivals };
         let order = design.callers_first();
         let mut found: Vec<Vec<usize>> = vec![Vec::new(); design.groups.len()];
         for group in order.iter().rev().copied().filter(|group| design.groups[*group].kind != Kind::Queue) {
             found[group] = routing.assign_types(design, group, &found);
+            let mut calls = design.calls.iter().filter(|call| call.from == group);
+            routing.only_writes[group] = design.groups[group].kind.has_routes()
+                && calls.all(|call| {
+                    let writes = call.arrow.meanings.has_any(&[Meaning::Write, Meaning::WriteMethod]);
+                    !call.arrow.meanings.has_any(&[Meaning::Read, Meaning::Query])
+                        && (writes || routing.only_writes[call.to])
+                });
         }
         for group in order {
             if design.groups[group].kind == Kind::Clients {
-                let types = Some(&found[group])
-                    .filter(|types| has_types && types.len() > 1 && routing.types.len() <= MAX_TYPES);
-                routing.arrivals[group] = types.map_or(vec![None], |types| types.iter().copied().map(Some).collect());
+                let is_typed = has_types && found[group].len() > 1 && routing.types.len() <= MAX_TYPES;
+                let types = found[group].iter().copied().map(Some).collect();
+                routing.arrivals[group] = if is_typed { types } else { vec![None] };
             }
             routing.settle(design, group);
+            if design.groups[group].kind == Kind::Clients && !routing.mix(group).is_empty() {
+                let note = NoteKind::Mix(design.title(group), routing.mix(group));
+                design.note(design.groups[group].line, note, &[Correction::NoTypes]);
+            }
         }
         routing
     }
@@ -129,19 +145,19 @@ impl Routing {
         if !is_complete {
             calls.iter().for_each(|call| self.routes[*call].types.clear());
         }
-        let has_shares = calls.iter().any(|call| self.routes[*call].share.is_some());
+        if calls.len() < 2 || calls.iter().any(|call| self.routes[*call].share.is_some()) {
+            return;
+        }
+        let has_paths = calls.iter().any(|call| !design.calls[*call].arrow.endpoints.is_empty());
         let (line, title) = (design.groups[group].line, design.groups[group].title.clone());
-        if !has_shares && has_different_services(design, group) && (!is_complete || is_pooled) {
+        if has_different_services(design, group) && (!is_complete || is_pooled) {
             let share = libm::round(1e3 / calls.len() as f64) / 1e3;
             calls.iter().for_each(|call| self.routes[*call].share = Some(share));
             design.note(line, NoteKind::EqualShares(title), &[Correction::Pools(group, true)]);
-        } else if !has_shares && !is_complete && calls.len() > 1 {
+        } else if !is_complete {
             design.note(line, NoteKind::Pool(title), &[Correction::Pools(group, false)]);
-        } else if !has_shares
-            && calls.len() > 1
-            && calls.iter().all(|call| design.calls[*call].arrow.endpoints.is_empty())
-        {
-            design.note(line, NoteKind::Routed(title), &[Correction::Pools(group, true)]);
+        } else if !has_paths && design.groups[group].pools.is_none() {
+            design.ask(Question::Pools, group, [group; 2], line, false);
         }
     }
 
@@ -206,14 +222,12 @@ fn service_of(design: &Design, group: usize) -> String {
 }
 
 /// Returns whether a group's callees are more than copies of one service, such as one in each region.
-fn has_different_services(design: &Design, group: usize) -> bool {
+pub fn has_different_services(design: &Design, group: usize) -> bool {
     if let Some(pools) = design.groups[group].pools {
         return !pools;
     }
     let calls = design.calls.iter().filter(|call| call.from == group && !call.arrow.is_fallback);
     let callees: Vec<usize> = calls.map(|call| call.to).collect();
-    let shares_region = |a: &usize, b: &usize| design.groups[*a].regions == design.groups[*b].regions;
-    callees
-        .iter()
-        .any(|a| callees.iter().any(|b| shares_region(a, b) && service_of(design, *a) != service_of(design, *b)))
+    let is_near = |a: &usize, b: &usize| design.groups[*a].regions == design.groups[*b].regions;
+    callees.iter().any(|a| callees.iter().any(|b| is_near(a, b) && service_of(design, *a) != service_of(design, *b)))
 }

@@ -71,29 +71,21 @@ pub fn write_call(tree: &mut Tree, design: &Design, routing: &Routing, index: us
     let (from, to) = (&design.groups[call.from], &design.groups[call.to]);
     add_call(tree, &from.name, &to.name);
     let Some(link) = link_index(tree, &from.name, &to.name) else { return };
-    let mut set = |setting: &str, value: Tree| path::set(tree, &format!("links[{link}].call.{setting}"), value);
     let settings = Settings::new(design, routing, index);
-    if !route.types.is_empty() {
-        let names: Vec<&str> = route.types.iter().map(|request_type| &*routing.types[*request_type].name).collect();
-        set("types", text(&names.join(", ")));
-    }
-    if let Some(share) = settings.share {
-        set("share", share.to_tree());
-    }
-    if let Some(requests) = settings.requests {
-        set("requests", text(requests));
-    }
-    if let Some(main) = settings.fallback_for {
-        set(FALLBACK_SETTING, text(&design.groups[main].name));
-    }
-    let stands_in = |other: &Call| other.from == call.from && other.arrow.main == Some(call.to);
-    if design.calls.iter().any(stands_in) && !design.is_cache_aside(call.to) {
-        set("breaker", BREAKER_THRESHOLD.to_tree());
-    }
-    match settings.mode {
-        Mode::Required => {}
-        Mode::Optional => set("optional", Tree::Flag(true)),
-        Mode::Asynchronous => set("asynchronous", Tree::Flag(true)),
+    let types: Vec<&str> = route.types.iter().map(|request_type| &*routing.types[*request_type].name).collect();
+    let has_fallback = design.calls.iter().any(|other| other.from == call.from && other.arrow.main == Some(call.to));
+    for (name, value) in [
+        ("types", (!types.is_empty()).then(|| text(&types.join(", ")))),
+        ("share", settings.share.map(|share| share.to_tree())),
+        ("requests", settings.requests.map(text)),
+        ("timeout", super::load::lookup_timeout(design, call).map(|timeout| timeout.to_tree())),
+        (FALLBACK_SETTING, settings.fallback_for.map(|main| text(&design.groups[main].name))),
+        ("breaker", (has_fallback && !design.is_cache_aside(call.to)).then(|| BREAKER_THRESHOLD.to_tree())),
+        ("optional", (settings.mode == Mode::Optional).then_some(Tree::Flag(true))),
+        ("asynchronous", (settings.mode == Mode::Asynchronous).then_some(Tree::Flag(true))),
+    ] {
+        let Some(value) = value else { continue };
+        path::set(tree, &format!("links[{link}].call.{name}"), value);
     }
 }
 
@@ -115,10 +107,8 @@ pub fn note_call(design: &mut Design, routing: &Routing, index: usize) {
     } else if call.arrow.is_fallback && call.arrow.main.is_none() {
         design.note(call.line, NoteKind::NoFallback(from.clone(), to.clone()), &corrections);
     }
-    match settings.mode {
-        Mode::Required => {}
-        Mode::Optional => design.note(call.line, NoteKind::Optional(from.clone(), to.clone()), &corrections),
-        Mode::Asynchronous => design.note(call.line, NoteKind::Asynchronous(from.clone(), to.clone()), &corrections),
+    if settings.mode == Mode::Optional {
+        design.note(call.line, NoteKind::Optional(from.clone(), to.clone()), &corrections);
     }
     if !words.is_empty() {
         design.note(call.line, NoteKind::IgnoredWords(from, to, words), &corrections);
@@ -133,7 +123,7 @@ fn effective_meanings(design: &Design, routing: &Routing, index: usize, settings
     let (caller, callee) = (&design.groups[call.from], &design.groups[call.to]);
     let is_job = caller.kind == Kind::Queue || callee.kind == Kind::Queue;
     let is_asynchronous = settings.mode == Mode::Asynchronous;
-    let is_routed = !routing.routes[index].types.is_empty();
+    let is_routed = !routing.routes[index].types.is_empty() || routing.only_writes[call.from];
     let mut meanings = Meanings::default();
     meanings.add_if(true, &[Filler, Traffic, Condition, Notice, Query, Primary]);
     meanings.add_if(settings.mode == Mode::Required, &[Required]);
@@ -144,16 +134,16 @@ fn effective_meanings(design: &Design, routing: &Routing, index: usize, settings
     meanings.add_if(settings.share.is_some(), &[Share]);
     meanings.add_if(caller.kind == Kind::Queue, &[Consume]);
     meanings.add_if(callee.count > 1, &[Replica]);
-    meanings.add_if(call.arrow.is_fallback || caller.kind == Kind::Cache, &[Fallback, Backup, Failure]);
+    meanings.add_if(
+        call.arrow.is_fallback || call.arrow.main.is_some() || caller.kind == Kind::Cache,
+        &[Fallback, Backup, Failure],
+    );
     meanings
 }
 
 /// Returns the words of a call's label that have no effective meaning and name neither of its ends.
 fn ignored_words(design: &Design, call: &Call, effective: Meanings) -> String {
-    let mut titles = design.title(call.from);
-    for end in [call.to, call.arrow.main.unwrap_or(call.to)] {
-        append(&mut titles, &design.groups[end].title);
-    }
+    let titles = [call.from, call.to, call.arrow.main.unwrap_or(call.to)].map(|end| design.title(end)).join(" ");
     let mut words = String::new();
     let mut has_effect = !call.arrow.endpoints.is_empty();
     for term in terms(&call.arrow.label) {

@@ -6,18 +6,8 @@ const FLOWCHART_KEYWORDS: [&str; 3] = ["flowchart", "flowchart-elk", "graph"];
 const DIRECTIONS: [&str; 5] = ["TB", "TD", "BT", "LR", "RL"];
 const DIRECTION_SYMBOLS: [&str; 4] = [">", "<", "^", "v"];
 /// The other diagrams that people draw of a system.
-const OTHER_KEYWORDS: [&str; 10] = [
-    "sequenceDiagram",
-    "classDiagram",
-    "stateDiagram",
-    "stateDiagram-v2",
-    "erDiagram",
-    "architecture-beta",
-    "block-beta",
-    "C4Context",
-    "C4Container",
-    "C4Component",
-];
+const OTHER_KEYWORDS: &str = "sequenceDiagram classDiagram stateDiagram stateDiagram-v2 erDiagram architecture-beta \
+                              block-beta C4Context C4Container C4Component";
 /// The starts of the lines that delimit a code block.
 const FENCES: [&str; 5] = ["```", "~~~", ":::", "</pre>", "</div>"];
 
@@ -33,7 +23,7 @@ pub struct Source {
 /// Returns the first flowchart. If the text has only other Mermaid diagrams, returns an error that names the first.
 pub fn find(text: &str) -> Option<Result<Source, DiagramError>> {
     // Most large files are recordings, which are not worth splitting.
-    FLOWCHART_KEYWORDS.iter().chain(&OTHER_KEYWORDS).find(|keyword| text.contains(**keyword))?;
+    FLOWCHART_KEYWORDS.into_iter().chain(OTHER_KEYWORDS.split(' ')).find(|keyword| text.contains(*keyword))?;
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
     let mut other = None;
     for (first_line, lines) in blocks(&text) {
@@ -130,7 +120,7 @@ fn read_block(lines: &[&str], first_line: usize) -> Option<Result<Source, Diagra
     }
     let first_line = first_line + index;
     let (keyword, rest) = split_word(lines[index]);
-    if let Some(other) = OTHER_KEYWORDS.iter().find(|other| **other == keyword && rest.is_empty()) {
+    if let Some(other) = OTHER_KEYWORDS.split(' ').find(|other| *other == keyword && rest.is_empty()) {
         return Some(Err(DiagramError { line: first_line, kind: ErrorKind::NotAFlowchart(other) }));
     }
     let (direction, statements) = split_word(rest);

@@ -78,12 +78,6 @@ pub fn parse(source: &Source) -> Result<Flowchart, DiagramError> {
     Ok(parser.chart)
 }
 
-struct Link {
-    heads: Heads,
-    is_dotted: bool,
-    label: String,
-}
-
 struct Parser<'a> {
     rest: &'a str,
     line: usize,
@@ -172,18 +166,8 @@ impl<'a> Parser<'a> {
                 return Err(DiagramError { line, kind: ErrorKind::ExpectedNode(String::new()) });
             }
             let targets = self.nodes()?;
-            for (Link { heads, is_dotted, label }, from) in
-                link.iter().flat_map(|link| sources.iter().map(move |from| (link, *from)))
-            {
-                let edge = |to: &usize| Edge {
-                    from,
-                    to: *to,
-                    heads: *heads,
-                    is_dotted: *is_dotted,
-                    label: label.clone(),
-                    line,
-                };
-                self.chart.edges.extend(targets.iter().map(edge));
+            for (link, from) in link.iter().flat_map(|link| sources.iter().map(move |from| (link, *from))) {
+                self.chart.edges.extend(targets.iter().map(|to| Edge { from, to: *to, line, ..link.clone() }));
                 if self.chart.edges.len() > MAX_EDGES {
                     return Err(self.error(ErrorKind::TooManyArrows(MAX_EDGES)));
                 }
@@ -293,8 +277,8 @@ impl<'a> Parser<'a> {
         Ok(parts.join("'") + self.skip_while(|c| !",}\n".contains(c)).trim())
     }
 
-    /// Reads an arrow with its label. Returns `None` for an invisible one.
-    fn link(&mut self) -> Result<Option<Link>, DiagramError> {
+    /// Reads an arrow with its label, but without its ends. Returns `None` for an invisible one.
+    fn link(&mut self) -> Result<Option<Edge>, DiagramError> {
         let unexpected = self.error(ErrorKind::ExpectedArrow(self.excerpt()));
         let id = id_at(self.rest);
         if self.rest[id.len()..].starts_with('@') {
@@ -323,7 +307,8 @@ impl<'a> Parser<'a> {
             _ if head == tail => Heads::Both,
             _ => Heads::One,
         };
-        Ok((!stroke.starts_with('~')).then_some(Link { heads, is_dotted: stroke.contains('.'), label }))
+        let edge = Edge { from: 0, to: 0, heads, is_dotted: stroke.contains('.'), label, line: self.line };
+        Ok((!stroke.starts_with('~')).then_some(edge))
     }
 
     /// Reads `>`, `x` or `o`, and returns its index in that list. A letter may instead begin a label or a name.

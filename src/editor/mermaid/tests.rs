@@ -8,9 +8,11 @@ use crate::model::Record;
 use crate::scenario::{Run, Sink};
 use crate::sim::{NodeId, RecordKind, Time};
 
+use super::notes::NoteKind;
 use super::*;
 
 mod labels;
+mod questions;
 mod roles;
 
 const SHOP: &str = r#"%%{init: {"theme": "dark"}}%%
@@ -150,7 +152,6 @@ fn arrows_that_are_not_calls_are_named_with_their_lines() {
     assert_eq!(calls(&diagram.document), "browser>gateway gateway>auth gateway>a a>b b>c c>mysql b>mysql");
     let expected = [
         (2, pair(NoteKind::Reply, "Gateway", "Browser")),
-        (2, NoteKind::Routed("Gateway".to_owned())),
         (2, NoteKind::Mix("Browser".to_owned(), "auth, app".to_owned())),
         (4, pair(NoteKind::Directed, "Gateway", "Auth")),
         (5, pair(NoteKind::Cycle, "C", "A")),
@@ -177,18 +178,17 @@ fn labels_and_dots_become_settings_of_the_calls() {
         ["optional", "asynchronous", "share", "requests"].map(|name| arrow_settings(&diagram.document, name));
     assert_eq!(settings, ["ads=true", "audit=true", "fraud=0.05", "db=writes"]);
     let unknown = NoteKind::IgnoredWords("api".to_owned(), "umbrellas".to_owned(), "when it rains".to_owned());
-    let expected =
-        [(3, pair(NoteKind::Optional, "api", "ads")), (4, pair(NoteKind::Asynchronous, "api", "audit")), (8, unknown)];
+    let expected = [(3, pair(NoteKind::Optional, "api", "ads")), (8, unknown)];
     assert_eq!(notes(&diagram), expected);
 
-    assert_eq!(arrow_settings(&corrected(&diagram, "audit", "Make it required").document, "asynchronous"), "");
+    assert_eq!(arrow_settings(&corrected(&diagram, "audit", "Yes").document, "asynchronous"), "");
 }
 
 /// Presses a button of the note that has a text.
 fn corrected(diagram: &Diagram, text: &str, button: &str) -> Diagram {
-    let notes = diagram.notes.iter().filter(|note| note.kind.to_string().contains(text));
+    let notes = diagram.notes.iter().chain(&diagram.questions).filter(|note| note.kind.to_string().contains(text));
     let correction = notes.flat_map(|note| &note.corrections).find(|correction| correction.title() == button);
-    diagram.with_guesses(correction.expect(button).apply(&diagram.guesses)).expect("valid")
+    diagram.corrected(*correction.expect(button)).expect("valid")
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn one_click_gives_the_other_reading() {
     let [copies, services] =
         ["web1 & web2", "alpha & omega"].map(|ends| flowchart(&format!("users --> lb --> {ends}")));
     assert_eq!(types(corrected(&copies, "lb", "They are different services")), "web1=web1; web2=web2");
-    assert_eq!(types(corrected(&services, "lb", "They are replicas")), "");
+    assert_eq!(types(corrected(&services, "replicas", "Yes")), "");
     let untyped = corrected(&services, "types", "Use no types");
     assert_eq!(arrow_settings(&untyped.document, "share"), "alpha=0.5; omega=0.5");
 }
@@ -326,10 +326,8 @@ fn an_arrow_to_a_subgraph_reaches_its_first_nodes() {
 #[test]
 fn a_corrected_guess_changes_the_architecture() {
     let diagram = read(REGIONS);
-    let mut guesses = diagram.guesses.clone();
-    guesses.nodes[1].kind = Kind::Worker;
-    guesses.subgraphs[1].is_region = false;
-    let document = diagram.with_guesses(guesses).expect("valid").document;
+    let diagram = diagram.corrected(Correction::Kind(1, Kind::Worker)).expect("valid");
+    let document = diagram.corrected(Correction::Region(1, false)).expect("valid").document;
     assert!(calls(&document).contains("global-load-balancer>queue queue>app-us"), "{}", calls(&document));
     assert_eq!(document.regions.len(), 1);
 }
@@ -495,9 +493,9 @@ proptest! {
         match Diagram::read(&text).expect("a diagram") {
             Ok(diagram) => {
                 prop_assert!(diagram.document.groups.iter().any(|group| group.kind == "generator"), "{text}");
-                let corrections: Vec<_> = diagram.notes.iter().flat_map(|note| &note.corrections).collect();
+                let corrections: Vec<_> = diagram.notes.iter().chain(&diagram.questions).flat_map(|note| &note.corrections).collect();
                 if let Some(correction) = corrections.get(pick % corrections.len().max(1)) {
-                    let error = diagram.with_guesses(correction.apply(&diagram.guesses)).err();
+                    let error = diagram.corrected(**correction).err();
                     prop_assert!(error.as_ref().is_none_or(|error| error.kind == ErrorKind::NoCalls), "{text}: {correction:?} {error:?}");
                 }
             }
@@ -517,5 +515,5 @@ fn stores_without_a_common_name_are_not_replicas() {
 fn metrics_that_are_sent_to_a_service_are_an_asynchronous_call() {
     let diagram = flowchart("users --> api -->|metrics| billing");
     assert_eq!(calls(&diagram.document), "users>api api>billing");
-    assert_eq!(notes(&diagram), [(2, pair(NoteKind::Asynchronous, "api", "billing"))]);
+    assert_eq!(questions::asked(&diagram), "Waits billing: false");
 }

@@ -2,10 +2,8 @@
 
 use crate::editor::mermaid::arrows::Mode;
 use crate::editor::mermaid::flowchart::MAX_EDGES;
-use crate::editor::mermaid::guesses::Guesses;
-use crate::editor::mermaid::kinds::Kind;
 
-use super::{Call, Design, Edge};
+use super::{Call, Design, Edge, Guesses, Kind};
 
 /// Replaces each edge from a main callee to its fallback with one from each caller of the main callee.
 pub fn start_at_callers(guesses: &Guesses, edges: &mut Vec<Edge>) {
@@ -15,11 +13,8 @@ pub fn start_at_callers(guesses: &Guesses, edges: &mut Vec<Edge>) {
         if !starts_at_main(&edge) {
             continue;
         }
-        for other in 0..edges.len() {
-            let incoming = edges[other];
-            if incoming.to != edge.from || incoming.from == edge.to || starts_at_main(&incoming) {
-                continue;
-            }
+        let is_caller = |other: &Edge| other.to == edge.from && other.from != edge.to && !starts_at_main(other);
+        for incoming in edges.clone().into_iter().filter(is_caller) {
             let moved = Edge { from: incoming.from, ..edge };
             if starts_at_main(&edges[index]) {
                 edges[index] = moved;

@@ -1,36 +1,25 @@
 //! Merges the stores that a flowchart draws as replicas into one group.
 
-use crate::editor::mermaid::corrections::Correction;
-use crate::editor::mermaid::flowchart::Flowchart;
-use crate::editor::mermaid::guesses::Guesses;
-use crate::editor::mermaid::notes::NoteKind;
 use crate::editor::mermaid::roles::primary_of;
 use crate::editor::mermaid::words::is_listed;
 
-use super::{Design, Edge, Group};
+use super::{Correction, Design, Edge, Flowchart, Group, Guesses, NoteKind};
 
 /// The words that name a database's role, which no longer fit once its replicas have joined its group.
 const PRIMARY_WORDS: &str = "primary master main leader writer";
 
 impl Design {
     /// Moves each replica of a store into that one's group. Returns the replicas.
-    pub(super) fn merge_replicas(
-        &mut self,
-        flowchart: &Flowchart,
-        guesses: &Guesses,
-        edges: &mut Vec<Edge>,
-    ) -> Vec<usize> {
+    pub(super) fn merge_replicas(&mut self, chart: &Flowchart, guesses: &Guesses, edges: &mut Vec<Edge>) -> Vec<usize> {
         let mut replicas = Vec::new();
         let mut group_of: Vec<usize> = (0..guesses.nodes.len()).collect();
         for replica in 0..guesses.nodes.len() {
-            let Some(primary) = primary_of(flowchart, guesses, replica).map(|node| group_of[node]) else { continue };
+            let Some(primary) = primary_of(chart, guesses, replica).map(|node| group_of[node]) else { continue };
             if primary == replica {
                 continue;
             }
-            for group in &mut group_of {
-                if *group == replica {
-                    *group = primary;
-                }
+            for group in group_of.iter_mut().filter(|group| **group == replica) {
+                *group = primary;
             }
             let is_between = |edge: &Edge| [(primary, replica), (replica, primary)].contains(&(edge.from, edge.to));
             let line = edges.iter().find(|edge| is_between(edge)).map_or(self.groups[replica].line, |edge| edge.line);

@@ -1,11 +1,9 @@
 //! Infers a node's kind from the labels of its arrows, where its own label leaves room for that.
 
-use crate::editor::mermaid::arrows::ArrowGuess;
-use crate::editor::mermaid::flowchart::Flowchart;
 use crate::editor::mermaid::meanings::{Meaning, Meanings, role_in, terms};
 use crate::editor::mermaid::words::{has_word, slug};
 
-use super::{Kind, kind_by_words};
+use super::{ArrowGuess, Flowchart, Kind, kind_by_words};
 
 /// These make a database a likely queue.
 const JOB_WORDS: &str = "job task outbox";
@@ -81,14 +79,12 @@ fn holds_jobs(flowchart: &Flowchart, arrows: &[ArrowGuess], node: usize, kinds: 
     if produced.has(Meaning::Queueing) || is_produced && is_consumed {
         return true;
     }
+    let is_job_table = (is_produced || is_consumed) && has_word(title, JOB_WORDS);
     match kinds[node] {
         // A frontend also "consumes" an API.
         Kind::Service => is_produced && !flowchart.callees(node).is_empty(),
         Kind::Cache if is_produced => !has_word(title, Kind::Cache.preset().name),
-        _ => {
-            has_producer
-                && (consumed.has(Meaning::Queueing) || (is_produced || is_consumed) && has_word(title, JOB_WORDS))
-        }
+        _ => has_producer && (consumed.has(Meaning::Queueing) || is_job_table),
     }
 }
 
@@ -109,12 +105,7 @@ pub fn takes_jobs(flowchart: &Flowchart, arrows: &[ArrowGuess], node: usize, kin
 
 /// Returns whether one of a node's callees is drawn as a fallback, which a load balancer cannot have.
 pub fn has_fallback(flowchart: &Flowchart, arrows: &[ArrowGuess], node: usize) -> bool {
-    let mut meanings = Meanings::default();
-    for (edge, arrow) in flowchart.edges.iter().zip(arrows) {
-        if edge.from == node {
-            meanings.extend(arrow.meanings);
-            meanings.extend(role_in(&flowchart.nodes[edge.to].label));
-        }
-    }
-    meanings.has_any(&[Meaning::Fallback, Meaning::Backup])
+    let is_spare = |meanings: Meanings| meanings.has_any(&[Meaning::Fallback, Meaning::Backup]);
+    let mut outgoing = flowchart.edges.iter().zip(arrows).filter(|(edge, _)| edge.from == node);
+    outgoing.any(|(edge, arrow)| is_spare(arrow.meanings) || is_spare(role_in(&flowchart.nodes[edge.to].label)))
 }

@@ -63,10 +63,6 @@ fn outcome(diagram: &Diagram) -> String {
     }
     let is_noted = |kind: fn(&NoteKind) -> bool| diagram.notes.iter().any(|note| kind(&note.kind));
     assert_eq!(is_noted(|note| matches!(note, NoteKind::Optional(..))), parts.iter().any(|part| part == "optional"));
-    assert_eq!(
-        is_noted(|note| matches!(note, NoteKind::Asynchronous(..))),
-        parts.iter().any(|part| part == "asynchronous")
-    );
     for note in &diagram.notes {
         if let NoteKind::IgnoredWords(_, _, words) = &note.kind {
             parts.push(format!("[{words}]"));

@@ -6,7 +6,7 @@ use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use crate::editor::EditCommand;
-use crate::editor::mermaid::{Diagram, Guesses, Kind, Note};
+use crate::editor::mermaid::{Correction, Diagram, Kind, Note};
 use crate::player::{Action, Severity};
 use crate::scenario::schema;
 use crate::ui::components::widgets::{Button, Select, options};
@@ -14,8 +14,11 @@ use crate::ui::hooks::{use_editor_session, use_language, use_selector, use_sessi
 use crate::ui::services::open_flowchart;
 use crate::ui::session::Session;
 
-/// Sets the guess with the first index to the choice with the second.
-type Choice = fn(&mut Guesses, usize, usize);
+/// Returns the correction that sets the guess with the first index to the choice with the second.
+type Choice = fn(usize, usize) -> Correction;
+
+/// Further questions are collapsed, so that the table of losses stays in view.
+const OPEN_QUESTIONS: usize = 3;
 
 /// A field for a flowchart. The text stays after an error, so that it can be corrected.
 #[component]
@@ -50,11 +53,7 @@ pub fn ImportGuesses() -> Html {
     let Some(diagram) = session.player().diagram().cloned() else { return Html::default() };
     let row = |title: &str, choices: &[&'static str], value: usize, index: usize, set: Choice| {
         let (session, diagram) = (Session::clone(&session), diagram.clone());
-        let onchange = move |choice| {
-            let mut guesses = diagram.guesses.clone();
-            set(&mut guesses, index, choice);
-            correct(&session, &diagram, guesses);
-        };
+        let onchange = move |choice| correct(&session, &diagram, set(index, choice));
         html! {
             <label>
                 <span>{ title }</span>
@@ -63,26 +62,34 @@ pub fn ImportGuesses() -> Html {
         }
     };
     let kinds: Vec<_> = Kind::ALL.iter().map(|kind| kind.preset().title).chain(["No user requests"]).collect();
-    let set_kind: Choice = |guesses, node, choice| {
-        let node = &mut guesses.nodes[node];
-        node.is_passive = choice == Kind::ALL.len();
-        node.kind = Kind::ALL.get(choice).copied().unwrap_or(node.kind);
+    let set_kind: Choice = |node, choice| match Kind::ALL.get(choice) {
+        Some(kind) => Correction::Kind(node, *kind),
+        None => Correction::Passive(node, true),
     };
-    let set_region: Choice = |guesses, subgraph, choice| guesses.subgraphs[subgraph].is_region = choice == 1;
-    let note = |note: &Note| {
+    let set_region: Choice = |subgraph, choice| Correction::Region(subgraph, choice == 1);
+    let item = |note: &Note, text: String| {
         let buttons = note.corrections.iter().copied().map(|correction| {
             let (session, diagram) = (Session::clone(&session), diagram.clone());
-            let onclick = move |_| correct(&session, &diagram, correction.apply(&diagram.guesses));
+            let onclick = move |_| correct(&session, &diagram, correction);
             html! { <Button text={correction.title()} {onclick} /> }
         });
-        html! { <li><p>{ lang.text(&note.warning().to_string()) }</p>{ for buttons }</li> }
+        html! { <li><p>{ lang.text(&text) }</p>{ for buttons }</li> }
     };
+    let question = |note: &Note| item(note, note.kind.to_string());
+    let (first, further) = diagram.questions.split_at(diagram.questions.len().min(OPEN_QUESTIONS));
 
     html! {
         <details class="guesses" open=true>
             <summary>{ lang.text("Guessed from your flowchart") }</summary>
+            <ul class="questions">{ for first.iter().map(question) }</ul>
+            if !further.is_empty() {
+                <details>
+                    <summary>{ tr!("More questions ({})", further.len()) }</summary>
+                    <ul class="questions">{ for further.iter().map(question) }</ul>
+                </details>
+            }
             <super::losses::LossTable document={diagram.document.clone()} />
-            <ul>{ for diagram.notes().into_iter().map(note) }</ul>
+            <ul>{ for diagram.notes.iter().map(|note| item(note, note.warning().to_string())) }</ul>
             for (index, node) in diagram.guesses.nodes.iter().enumerate() {
                 { row(&node.title, &kinds, if node.is_passive { Kind::ALL.len() } else { node.kind as usize }, index, set_kind) }
             }
@@ -94,8 +101,8 @@ pub fn ImportGuesses() -> Html {
 }
 
 /// Replaces the design with that of other guesses, as one undo step.
-fn correct(session: &Session, diagram: &Diagram, guesses: Guesses) {
-    match diagram.with_guesses(guesses) {
+fn correct(session: &Session, diagram: &Diagram, correction: Correction) {
+    match diagram.corrected(correction) {
         Ok(corrected) => {
             let edit = EditCommand::Write(String::new(), schema::json(&*corrected.document));
             session.with_player_mut(|player| player.remember_diagram(Rc::new(corrected)));

@@ -1,0 +1,106 @@
+//! The guesses that change the table of losses. An answer is a label, so a click and an edit of the file do the same.
+
+use super::arrows::{Direction, Mode};
+use super::calls::{Call, Design};
+use super::corrections::Correction;
+use super::flowchart::Flowchart;
+use super::guesses::Guesses;
+use super::kinds::{FRONTEND_WORDS, Kind, kind_by_text};
+use super::notes::{Note, NoteKind};
+use super::roles::{may_be_bypassed, may_support_proxy};
+use super::words::has_word;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Question {
+    IsClient,
+    IsCache,
+    Broadcasts,
+    Pools,
+    Waits,
+    Forwards,
+    Bypasses,
+}
+
+impl Question {
+    /// Returns the label of an arrow, or the `:::class` of a node, that gives an answer.
+    pub(super) fn label(self, answer: bool) -> &'static str {
+        let (yes, no) = match self {
+            Self::IsClient => (":::generator", ":::server"),
+            Self::IsCache => (":::cache", ":::sql-database"),
+            Self::Broadcasts => (":::topic", ":::queue"),
+            Self::Pools => (":::to-replicas", ":::to-services"),
+            Self::Waits => ("sync", "async"),
+            Self::Forwards => ("requests", "no requests"),
+            Self::Bypasses => ("cache-aside", "read-through"),
+        };
+        if answer { yes } else { no }
+    }
+
+    pub(super) fn text(self, from: &str, to: &str) -> String {
+        match self {
+            Self::IsClient => tr!("Does {from} run on each user's device?"),
+            Self::IsCache => tr!("Can requests succeed without {from}?"),
+            Self::Broadcasts => tr!("Does each consumer of {from} get its own messages?"),
+            Self::Pools => tr!("Are the callees of {from} replicas of one service?"),
+            Self::Waits => tr!("Does {from} wait for {to}?"),
+            Self::Forwards => tr!("Does {from} forward user requests to {to}?"),
+            Self::Bypasses => tr!("Do requests go directly to {to} while {from} is down?"),
+        }
+    }
+}
+
+impl Design {
+    /// `index` is that of the edge or the node that takes the label. A question about a node has it at both ends.
+    pub(super) fn ask(&mut self, question: Question, index: usize, ends: [usize; 2], line: usize, assumed: bool) {
+        let kind = NoteKind::Question(question, ends.map(|end| self.title(end)), assumed);
+        let corrections = [true, false].map(|answer| Correction::Answer(question, index, answer)).to_vec();
+        self.questions.push(Note { line, kind, corrections });
+    }
+
+    pub(super) fn ask_about_nodes(&mut self, flowchart: &Flowchart, guesses: &Guesses) {
+        for (index, guess) in guesses.nodes.iter().enumerate().filter(|(_, guess)| !guess.is_declared) {
+            let node = &flowchart.nodes[index];
+            let callees: Vec<Kind> = self.callees(index).map(|callee| self.groups[callee].kind).collect();
+            let callers: Vec<Kind> = self.callers(index).map(|caller| self.groups[caller].kind).collect();
+            let is_frontend = (has_word(&node.label, FRONTEND_WORDS)
+                || guess.is_entry
+                || flowchart.callers(index).is_empty() && !callers.is_empty())
+                && kind_by_text(flowchart, index) == Kind::Service
+                && callers.iter().all(|kind| *kind == Kind::Clients);
+            let is_cache = self.is_cache_aside(index) && guesses.arrows.iter().all(|arrow| arrow.main != Some(index));
+            if is_frontend && !callees.is_empty() && !callees.iter().any(|kind| kind.is_store()) {
+                self.ask(Question::IsClient, index, [index; 2], node.line, guess.kind == Kind::Clients);
+            } else if guess.kind.role() == Kind::Queue && callees.len() > 1 {
+                self.ask(Question::Broadcasts, index, [index; 2], node.line, guess.kind == Kind::Log);
+            } else if is_cache && callers.contains(&Kind::Service) && !has_word(&guess.title, "cache 缓存") {
+                self.ask(Question::IsCache, index, [index; 2], node.line, true);
+            }
+        }
+    }
+
+    pub(super) fn ask_about_arrows(&mut self, flowchart: &Flowchart, guesses: &Guesses) {
+        for (index, (edge, arrow)) in flowchart.edges.iter().zip(&guesses.arrows).enumerate() {
+            let ends = [edge.from, edge.to];
+            if may_support_proxy(flowchart, guesses, index) {
+                self.ask(Question::Forwards, index, ends, edge.line, arrow.direction != Direction::Removed);
+            } else if may_be_bypassed(flowchart, guesses, edge) && !has_word(&edge.label, "aside") {
+                self.ask(Question::Bypasses, index, ends, edge.line, true);
+            }
+        }
+        for Call { from, to, arrow, source, line } in self.calls.clone() {
+            let Some(index) = source else { continue };
+            let callee = self.groups[to].kind;
+            let is_paired =
+                self.calls.iter().any(|call| call.to == to && call.arrow.is_fallback || call.arrow.main == Some(to));
+            if self.groups[from].kind != Kind::Service || arrow.is_settled || is_paired || callee == Kind::Queue {
+                continue;
+            }
+            let waits = arrow.mode != Mode::Asynchronous;
+            // A service needs its stores, and its only callee.
+            let is_side_call = !callee.is_store() && self.callees(from).count() > 1 && arrow.endpoints.is_empty();
+            if is_side_call || !waits && !self.is_cache_aside(to) {
+                self.ask(Question::Waits, index, [from, to], line, waits);
+            }
+        }
+    }
+}

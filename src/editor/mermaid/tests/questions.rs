@@ -1,0 +1,85 @@
+//! The guesses that change the table of losses.
+
+use super::roles::failures_without;
+use super::*;
+
+/// Returns each question with its subject and the assumed answer.
+pub(super) fn asked(diagram: &Diagram) -> String {
+    let describe = |note: &Note| match &note.kind {
+        NoteKind::Question(question, [_, title], assumed) => format!("{question:?} {title}: {assumed}"),
+        other => panic!("{other:?} is no question"),
+    };
+    diagram.questions.iter().map(describe).collect::<Vec<_>>().join(", ")
+}
+
+#[test]
+fn a_click_and_the_printed_label_settle_a_question_alike() {
+    // The label replaces the `?`.
+    for (statements, expected) in [
+        ("users --> api --> db\napi -->|?| w[Sidekiq]", "Waits Sidekiq: false"),
+        ("users --> api --> db\napi -->|?| Twilio", "Waits Twilio: true"),
+        ("users --> api --> q[NATS]? --> billing & stock", "Broadcasts NATS: true"),
+        ("users --> api --> q[SQS]? --> worker1 & worker2", "Broadcasts SQS: false"),
+        ("c[Client / Frontend]? --> gateway --> api", "IsClient Client / Frontend: true"),
+        ("users --> c[React UI]? --> gateway --> api", "IsClient React UI: false"),
+        ("users --> api --> db & r[Redis]?", "IsCache Redis: true"),
+        ("users --> api --> Redis -->|?| db", "Bypasses db: true"),
+        ("users --> l[lb]? --> alpha & omega --> db", "Pools lb: false"),
+        ("users --> lb --> api\nlb -->|?| Redis\napi --> db", "Forwards Redis: false"),
+        ("users --> lb --> web1 & web2\nlb -.->|?| Certbot", "Forwards Certbot: false"),
+    ] {
+        let diagram = flowchart(&statements.replace('?', ""));
+        assert_eq!(asked(&diagram), expected, "{statements}");
+        let note = &diagram.questions[0];
+        let NoteKind::Question(question, _, assumed) = note.kind else { unreachable!() };
+        for (answer, click) in [true, false].into_iter().zip(&note.corrections) {
+            let label = question.label(answer);
+            let clicked = diagram.corrected(*click).expect("valid");
+            assert!(diagram.warnings()[0].to_string().contains(label), "{statements}");
+            assert_eq!(clicked.document, flowchart(&statements.replace('?', label)).document, "{statements}: {label}");
+            assert_eq!(clicked.document == diagram.document, answer == assumed, "{statements}: {label}");
+            assert!(!asked(&clicked).contains(&format!("{question:?}")), "{statements}: {label}");
+            assert!(clicked.notes.iter().all(|note| !matches!(note.kind, NoteKind::IgnoredWords(..))), "{label}");
+        }
+    }
+}
+
+#[test]
+fn a_clear_flowchart_raises_no_question() {
+    assert_eq!(asked(&flowchart("users --> lb --> web1 & web2 --> cache & db & SQS\nSQS --> worker --> Stripe")), "");
+}
+
+#[test]
+fn only_consumers_subscribe_to_a_queue() {
+    let diagram = flowchart("users --> api --> SQS --> worker\nb[Celery Beat] --> SQS");
+    assert_eq!(calls(&diagram.document), "users>api api>sqs sqs>worker");
+    assert_eq!(flowchart("users --> SQS --> c[MQ 消费者]").guesses.nodes[2].kind, Kind::Worker);
+}
+
+#[test]
+fn only_a_cache_is_bypassed() {
+    let diagram = flowchart("users --> api --> Redis --> db").corrected(Correction::Kind(2, Kind::Service));
+    assert_eq!(calls(&diagram.expect("valid").document), "users>api api>redis redis>db");
+}
+
+#[test]
+fn an_answer_keeps_earlier_corrections() {
+    let diagram = corrected(&flowchart("users --> api --> etcd & Twilio"), "etcd", "Keep it");
+    assert_eq!(asked(&corrected(&diagram, "Twilio", "No")), "Waits etcd: true");
+}
+
+#[test]
+fn no_default_causes_or_hides_an_outage() {
+    for (statements, lost, percent) in [
+        ("users --> api --> Redis & db", "redis", 0..=0),
+        ("users --> api --> Redis -->|miss| db", "redis", 0..=0),
+        ("users --> api --> db & Celery\nCelery --> Mailgun", "celery", 0..=0),
+        ("users --> api --> db & Celery\nCelery --> Mailgun", "mailgun", 0..=0),
+        ("users -->|POST /tickets| api -->|writes| db", "db", 100..=100),
+        ("users --> lb -->|PUT| api --> SQS", "sqs", 100..=100),
+        ("c[Client / Frontend] --> gateway --> search & billing", "search", 40..=60),
+    ] {
+        let failures = failures_without(&flowchart(statements), lost);
+        assert!(percent.contains(&failures), "{statements}: {failures}% without {lost}");
+    }
+}
