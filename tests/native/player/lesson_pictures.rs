@@ -179,7 +179,8 @@ fn a_finger_reaches_a_short_link_between_two_cards() {
         let at = from.mix(to, share);
         list.hit_node_or_link(at.x, at.y, true)
     };
-    assert_eq!([0.4, 0.5, 0.6].map(tap), [Some(Target::Link(ends[0], ends[1])); 3]);
+    // The cards cover all but 15 px of the line between their centers.
+    assert_eq!([0.42, 0.5, 0.58].map(tap), [Some(Target::Link(ends[0], ends[1])); 3]);
     assert_eq!([0.2, 0.8].map(tap), ends.map(|id| Some(Target::Node(id))));
 }
 
