@@ -253,7 +253,9 @@ fn digest_table() -> String {
 }
 
 fn grown_at_random(seed: u64) -> u64 {
-    let mut player = Player::new(Rc::new(Document { seed, ..builtin("grow").unwrap() })).unwrap();
+    // The site's wasm contains only the default scenario.
+    let design = Document::from_json(include_str!("golden/grow.json")).unwrap();
+    let mut player = Player::new(Rc::new(Document { seed, ..design })).unwrap();
     let mut rng = RngStream::new(seed, RngPurpose::Faults);
     for _ in 0..40 {
         let world = &player.timeline().run().world;

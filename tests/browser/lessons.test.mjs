@@ -82,7 +82,7 @@ test("from a broken promise to what broke it, and a link that leads others there
   await page.locator("#inspector").waitFor();
   assert((await clock(page)) <= 3.1);
   await page.getByRole("button", { name: "Copy link" }).first().click();
-  await notice(page, /Copied/);
+  await notice(page, /Copied. Only this computer/);
   const copied = await page.evaluate(() => navigator.clipboard.readText());
   assert.match(copied, /#1~chat\..*\.k~[0-9a-f]{8}$/);
   const there = await stage.goto(t, copied);

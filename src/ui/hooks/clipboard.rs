@@ -5,6 +5,7 @@ use yew::prelude::*;
 
 use crate::player::Severity;
 use crate::ui::browser::clipboard;
+use crate::ui::services::address;
 
 use super::session::use_session_handle;
 
@@ -15,10 +16,12 @@ pub fn use_copy() -> Callback<String> {
     Callback::from(move |text: String| {
         let session = session.clone();
         spawn_local(async move {
-            if clipboard::copy(&text).await {
-                session.notify(Severity::Good, "Copied.");
-            } else {
+            if !clipboard::copy(&text).await {
                 session.notify(Severity::Warn, "The browser blocked access to the clipboard.");
+            } else if !address::is_public() && text.contains(&address::for_sharing()) {
+                session.notify(Severity::Warn, "Copied. Only this computer can open its link.");
+            } else {
+                session.notify(Severity::Good, "Copied.");
             }
         });
     })

@@ -105,9 +105,6 @@ fn Violation(ViolationProps { model }: &ViolationProps) -> Html {
     let copy_link = move |_| {
         if let Some((moment, display)) = session.player().share_violation(index) {
             copy.emit(link::address(&address::for_sharing(), &link::write(&moment, &display).fragment));
-            if !address::is_public() {
-                session.notify(crate::player::Severity::Warn, "Only this computer can open links to this page.");
-            }
         }
     };
     let with_time = |time: &str, text: &str| html! { <><time>{ lang.text(time) }</time>{ " " }{ lang.text(text) }</> };

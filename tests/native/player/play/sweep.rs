@@ -1,6 +1,6 @@
 //! Kills, restarts and adds a node of every group. With `--nocapture`, the tests print every answer.
 
-use faultline::player::{Action, GuideAction, Player, answer, health, part_offers};
+use faultline::player::{Action, GuideAction, Player, add_buttons, answer, health, part_offers};
 use faultline::scenario::{Document, SimAction, builtins};
 use faultline::scene::Target;
 use faultline::sim::Micros;
@@ -83,6 +83,15 @@ fn every_figure_of_an_answer_is_true() {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
+/// An architecture offers another node among its parts, and any other scenario with a button.
+fn first_addition(player: &Player) -> Action {
+    let mut offers = player.timeline().run().world.nodes().flat_map(|(id, _)| part_offers(player, Target::Node(id)));
+    match offers.find(|offer| offer.label.starts_with("One more")) {
+        Some(offer) => offer.action,
+        None => add_buttons(player).remove(0).action,
+    }
+}
+
 #[test]
 fn templates_and_imported_architectures_have_health_and_answers() {
     let flowchart = "flowchart LR\n  users((Users)) --> lb[Load balancer] --> api[API x3] --> db[(Postgres)]";
@@ -96,10 +105,7 @@ fn templates_and_imported_architectures_have_health_and_answers() {
         player.dispatch(Action::Pause);
         wait(&mut player, Micros::secs(WARM_UP_SECONDS));
         assert!(health(&player).figures.iter().all(|figure| !figure.is_bad), "{:?}", strip(&player));
-        let nodes = player.timeline().run().world.nodes();
-        let mut offers =
-            nodes.flat_map(|(id, _)| part_offers(&player, Target::Node(id))).collect::<Vec<_>>().into_iter();
-        let add = offers.find(|offer| offer.label.starts_with("One more")).unwrap().action;
+        let add = first_addition(&player);
         let mut checked = act(&mut player, add);
         let second = player.timeline().run().world.nodes().map(|(_, node)| node.name.to_string()).nth(1).unwrap();
         checked.extend(act(&mut player, kill(&second)));
