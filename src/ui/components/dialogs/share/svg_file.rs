@@ -67,6 +67,8 @@ where
     let file = use_memo(key, |_| RefCell::new(SvgFile::Recording));
     let (cell, render) = (file.clone(), use_force_update());
     use_effect_with(Rc::as_ptr(&file), move |_| {
+        // If this cell were freed first, the next could get its address, and would never be recorded.
+        let reserved = cell.clone();
         let is_canceled = Rc::new(Cell::new(false));
         let recorder = animation(&session.player()).map(|animation| SvgRecorder::new(animation, None, still));
         let recording = record(recorder, lang, is_canceled.clone());
@@ -76,7 +78,10 @@ where
                 render.force_update();
             }
         });
-        move || is_canceled.set(true)
+        move || {
+            is_canceled.set(true);
+            drop(reserved);
+        }
     });
     file.borrow().clone()
 }
