@@ -39,7 +39,11 @@ test("what was grown is embedded, exported and kept as a draft", async (t) => {
   const embed = await stage.goto(t, await page.locator(".seen iframe").getAttribute("src"), DESKTOP);
   await started(embed);
   await component(embed, "cache-1").waitFor({ state: "attached" });
+  await button(embed, "Start the goal").click();
+  await embed.getByText("Goal 1 has started.").waitFor();
+  await button(embed, "Start over").click();
   await button(embed, "Start the goal").waitFor();
+  await embed.getByText("Cost: 3 small machines").waitFor();
 
   await page.getByLabel("Files", { exact: true }).check();
   const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Architecture, Mermaid").click()]);
