@@ -28,7 +28,10 @@ pub(super) fn abbreviate(mut payload: Payload, document: &Document) -> Payload {
 /// Returns all the settings of a link's run.
 pub(super) fn expand(payload: &Payload, document: &Document) -> Vec<(String, Value)> {
     let is_implied = payload.with.is_empty() && payload.views.iter().any(|view| view == PLAYGROUND_VIEW);
-    let mut settings = preset_of(payload, document).filter(|_| payload.preset || is_implied).unwrap_or_default();
+    if !payload.preset && !is_implied {
+        return payload.with.clone();
+    }
+    let mut settings = preset_of(payload, document).unwrap_or_default();
     settings.extend(payload.with.iter().cloned());
     settings
 }

@@ -139,7 +139,7 @@ fn is_toml_line(line: &str) -> bool {
     header.or_else(|| line.split_once('=').map(|(key, _)| key.trim_end())).is_some_and(is_key)
 }
 
-/// Returns a TOML parser's error for a line, counted from 1. The parsers do not name a character that nobody can see.
+/// Returns a TOML parser's error for a line, counted from 1. The parsers do not name an invisible character.
 pub(crate) fn toml_error(text: &str, line: usize, reason: &str) -> Problem {
     let content = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
     let unquoted: String = content.split(['"', '\'']).step_by(2).collect();

@@ -173,16 +173,17 @@ impl Draft<'_> {
         let timeout = self.design.arrow_timeout(self.caller(arrow), self.name);
         // A job takes a round trip to the queue, and one to the group.
         let job_time = self.hops(4) + self.machine().service.median();
-        let patience = self.hops(JOB_TIMEOUT) + if timeout == Micros::ZERO { Micros::secs(8) } else { timeout };
+        let job_timeout = self.hops(JOB_TIMEOUT) + if timeout == Micros::ZERO { Micros::secs(8) } else { timeout };
         // More workers than the group can serve would only pass a burst on.
         let writers = if self.role(self.name) == Database { 1 } else { self.group().count };
         let capacity =
             f64::from(writers * self.machine().cores) * 1e6 / self.machine().service.median().0.max(1) as f64;
         let count = ((HEADROOM * self.demand().writes).min(capacity) * job_time.0 as f64 / 1e6).round() as u32;
-        let queue = self.new_group("queue", &[("visibility", Micros(2 * patience.0).to_value())]);
+        let queue = self.new_group("queue", &[("visibility", Micros(2 * job_timeout.0).to_value())]);
         queue.cores = Some(16);
         let queue = queue.name.clone();
-        let settings = [("poll", self.hops(POLL_INTERVAL)), ("patience", patience), ("queue_cooldown", QUEUE_COOLDOWN)];
+        let settings =
+            [("poll", self.hops(POLL_INTERVAL)), ("patience", job_timeout), ("queue_cooldown", QUEUE_COOLDOWN)];
         let workers = self.new_group("worker", &settings.map(|(name, time)| (name, time.to_value())));
         workers.count = count.clamp(2, MAX_WORKERS);
         workers.service = Some(HANDLING);

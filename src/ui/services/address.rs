@@ -30,7 +30,7 @@ pub fn is_local() -> bool {
 }
 
 pub fn public_copy() -> Option<String> {
-    PUBLIC_COPY.with_borrow(Clone::clone).filter(|_| is_local())
+    if is_local() { PUBLIC_COPY.with_borrow(Clone::clone) } else { None }
 }
 
 /// Returns whether other people can open what is shared.
