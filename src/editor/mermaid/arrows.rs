@@ -6,6 +6,8 @@ use super::words::{append, is_listed, slug};
 
 /// The segments that many paths share.
 const PATH_PREFIXES: &str = "api v rest";
+/// The caller of a read waits for it, even if it reads "events".
+pub const AWAITED: [Meaning; 4] = [Meaning::Required, Meaning::Synchronous, Meaning::Read, Meaning::Query];
 
 /// How a caller depends on a call, from most to least.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,10 +46,8 @@ pub struct Arrow {
     pub to: usize,
     pub heads: Heads,
     pub line: usize,
-    /// False for a call that the import has added.
-    pub is_drawn: bool,
-    /// The index of its edge in the flowchart, if it is drawn.
-    pub source: usize,
+    /// The index of its edge in the flowchart. A call that the import has added has none.
+    pub source: Option<usize>,
     pub mode: Mode,
     pub direction: Direction,
     pub share: Option<f64>,
@@ -62,7 +62,7 @@ pub struct Arrow {
     pub is_fallback: bool,
     /// The node that the callee stands in for: another callee of the caller, or the node that the arrow starts at.
     pub main: Option<usize>,
-    /// Whether its label or the user has said how the caller depends on it.
+    /// Whether its label says how the caller depends on it.
     pub is_settled: bool,
     pub label: String,
     pub meanings: Meanings,
@@ -74,16 +74,13 @@ impl Arrow {
         let Edge { from, to, heads, line, .. } = *edge;
         let label = edge.label.replace('\n', " ");
         let meanings = Meanings::of(&label);
-        let mut arrow = Arrow { from, to, heads, line, is_drawn: true, source, meanings, ..Arrow::default() };
+        let mut arrow = Arrow { from, to, heads, line, source: Some(source), meanings, ..Arrow::default() };
         let access = |read, write| (meanings.has(read) != meanings.has(write)).then_some(meanings.has(write));
         arrow.is_write = access(Meaning::Read, Meaning::Write);
         arrow.mode = arrow.stated_mode();
-        // The caller of a read waits for it, even if it reads "events".
-        let is_awaited = meanings.has_any(&[Meaning::Required, Meaning::Synchronous, Meaning::Read, Meaning::Query]);
-        arrow.is_settled = is_awaited || arrow.mode != Mode::Required;
-        let is_dotted =
-            edge.is_dotted && dots_matter && !label.contains("all requests") && arrow.mode == Mode::Required;
-        if !is_awaited && (is_dotted || meanings.has(Meaning::Notice)) {
+        arrow.is_settled = meanings.has_any(&AWAITED) || arrow.mode != Mode::Required;
+        let is_dotted = edge.is_dotted && dots_matter && !meanings.has(Meaning::AllRequests);
+        if !arrow.is_settled && (is_dotted || meanings.has(Meaning::Notice)) {
             arrow.mode = Mode::Asynchronous;
         }
         let (paths, rest): (Vec<_>, Vec<_>) = tokens(&label).into_iter().partition(|token| token.starts_with('/'));
@@ -93,10 +90,10 @@ impl Arrow {
         // "HTTP + health checks" carries requests too.
         let has_requests = meanings.has_any(&[Meaning::Traffic, Meaning::Consume]) || !arrow.endpoints.is_empty();
         let is_control = label.split('+').all(|part| Meanings::of(part).has(Meaning::Control));
-        if is_control && !has_requests || label.contains("no requests") {
+        if meanings.has_any(&[Meaning::AsDrawn, Meaning::Reversed]) {
+            arrow.direction = if meanings.has(Meaning::Reversed) { Direction::Reversed } else { Direction::Drawn };
+        } else if is_control && !has_requests || meanings.has(Meaning::NoRequests) {
             arrow.direction = Direction::Removed;
-        } else if label.ends_with("reversed") || label.contains("as drawn") {
-            arrow.direction = if label.ends_with("reversed") { Direction::Reversed } else { Direction::Drawn };
         }
         Arrow { label, ..arrow }
     }

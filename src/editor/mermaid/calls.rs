@@ -10,39 +10,19 @@ use crate::scenario::MAX_GROUPS;
 use crate::sim::CompactSort;
 
 use super::arrows::{Arrow, Direction, Endpoint, Mode};
-use super::corrections::Correction;
-use super::counts::{Count, SEVERAL};
+use super::corrections::{Choice, Correction, KEEP_ARROW, KEEP_NODE, MAKE_SERVICE, REMOVE, REVERSE};
+use super::counts::{self, Count, SEVERAL};
 use super::flowchart::{Flowchart, Heads, MAX_EDGES};
-use super::guesses::{Guesses, NodeGuess};
-use super::kinds::{Kind, kind_by_text};
+use super::guesses::{Group, Guesses};
+use super::kinds::Kind;
 use super::meanings::Meaning;
 use super::notes::{Note, NoteKind};
+use super::push_unique;
 use super::questions::Question;
 use super::words::unique_name;
 
 /// The workers of a group whose label gives no number. Each takes one job at a time.
 const DEFAULT_WORKERS: u32 = 2;
-
-#[derive(Default)]
-pub struct Group {
-    pub name: String,
-    pub title: String,
-    pub kind: Kind,
-    pub count: u32,
-    /// The subgraph of each replica's region, round-robin.
-    pub regions: Vec<usize>,
-    /// Whether its callees are replicas of one service. `None` leaves that to their names.
-    pub pools: Option<bool>,
-    pub line: usize,
-    /// Whether it is passive, or has joined the group of its primary.
-    is_removed: bool,
-    /// Whether it got clients although the flowchart shows its users elsewhere.
-    pub is_side_entry: bool,
-    /// Whether it passes on requests, all of which are writes or only feed queues.
-    pub only_writes: bool,
-    /// The [types](Design::types) that reach it. `None` stands for the requests without a type, such as a worker's.
-    pub arrivals: Vec<Option<usize>>,
-}
 
 #[derive(Default)]
 pub struct Design {
@@ -52,7 +32,6 @@ pub struct Design {
     pub calls: Vec<Arrow>,
     pub types: Vec<Endpoint>,
     pub notes: Vec<Note>,
-    pub questions: Vec<Note>,
     names: Vec<String>,
 }
 
@@ -80,7 +59,7 @@ impl Design {
                 design.add_arrow(&Arrow { from, ..arrow.clone() }, &arrows, &depths);
             }
         }
-        design.share_calls_among_copies(guesses);
+        design.share_calls_among_copies();
         design.complete(!flowchart.edges.is_empty());
         design.calls.compact_sort_by_key(|call| call.line);
         design.settle_fallbacks();
@@ -88,28 +67,23 @@ impl Design {
     }
 
     fn add_node(&mut self, flowchart: &Flowchart, guesses: &Guesses, node: usize) {
-        let NodeGuess { name, title, kind, count, is_passive, .. } = guesses.nodes[node].clone();
+        let guess = guesses.nodes[node].clone();
         let line = flowchart.nodes[node].line;
-        let limit = kind.max_replicas();
-        let (count, note, corrections): (_, _, &[_]) = match count {
-            Some(Count::Exactly(drawn)) if drawn <= limit => (drawn, None, &[]),
-            Some(Count::Exactly(_)) => (limit, Some(NoteKind::FewerReplicas(title.clone(), limit)), &[]),
-            Some(Count::Unclear) => (1, Some(NoteKind::UnclearCount(title.clone())), &[]),
-            Some(Count::Several) => {
-                (SEVERAL, Some(NoteKind::SeveralReplicas(title.clone(), SEVERAL)), &[Correction::Single(node)])
-            }
-            None => (default_count(kind), None, &[]),
+        let limit = guess.kind.max_replicas();
+        let (count, note) = match counts::replicas(flowchart.nodes[node].text()) {
+            Some(Count::Exactly(drawn)) if drawn <= limit => (drawn, None),
+            Some(Count::Exactly(_)) => (limit, Some(NoteKind::FewerReplicas(guess.title.clone(), limit))),
+            Some(Count::Unclear) => (1, Some(NoteKind::UnclearCount(guess.title.clone()))),
+            Some(Count::Several) => (SEVERAL, Some(NoteKind::SeveralReplicas(guess.title.clone(), SEVERAL))),
+            None => (default_count(guess.kind), None),
         };
-        if let (Some(note), false) = (note, is_passive) {
-            self.note(line, note, corrections);
-        }
-        if kind.role() == Kind::Queue && kind_by_text(flowchart, node) == Kind::Database {
-            self.note(line, NoteKind::QueueByLabels(title.clone()), &[Correction::Kind(node, Kind::Database)]);
+        if let (Some(note), false) = (note, guess.is_passive) {
+            self.note(line, note);
         }
         let regions = Vec::from_iter(flowchart.subgraphs_of(node).find(|around| guesses.subgraphs[*around].is_region));
         let pools = Question::Pools.answer(&flowchart.nodes[node]);
-        self.names.push(name.clone());
-        self.groups.push(Group { name, title, kind, count, regions, pools, line, ..Group::default() });
+        self.names.push(guess.name.clone());
+        self.groups.push(Group { count, regions, pools, line, ..guess });
     }
 
     pub fn used_groups(&self) -> impl Iterator<Item = (usize, &Group)> {
@@ -155,8 +129,7 @@ impl Design {
     /// Removes the nodes and arrows that carry no user requests. The arrows through a directory are joined.
     fn remove_passive(&mut self, guesses: &Guesses, arrows: &mut Vec<Arrow>) {
         for node in (0..guesses.nodes.len()).filter(|node| guesses.nodes[*node].is_passive) {
-            self.groups[node].is_removed = true;
-            self.note(self.groups[node].line, NoteKind::Passive(self.title(node)), &[Correction::Passive(node, false)]);
+            self.offer(self.groups[node].line, NoteKind::Passive(self.title(node)), Some(node), &[KEEP_NODE]);
             let is_joined = |arrow: &&Arrow| guesses.nodes[node].is_directory && arrow.heads == Heads::One;
             let mut joined = Vec::new();
             // A database that reports to its directory does not call the other databases.
@@ -173,7 +146,7 @@ impl Design {
         }
         for arrow in arrows.extract_if(.., |arrow| arrow.direction == Direction::Removed) {
             let note = NoteKind::Passive(self.title(arrow.from) + " → " + &self.title(arrow.to));
-            self.note(arrow.line, note, &[Correction::Direction(arrow.source, Direction::Drawn)]);
+            self.offer(arrow.line, note, arrow.source, &[KEEP_ARROW]);
         }
     }
 
@@ -209,18 +182,18 @@ impl Design {
 
     /// Returns the callers for an arrow. A proxy calls only one group, so its services call what all requests need.
     fn callers_for(&mut self, arrow: &Arrow, arrows: &[Arrow]) -> Vec<usize> {
-        let is_shared = |arrow: &Arrow| arrow.label.contains("all requests");
+        let is_shared = |arrow: &Arrow| arrow.meanings.has(Meaning::AllRequests);
         let routes = arrows.iter().filter(|other| other.from == arrow.from && !is_shared(other));
         let services = Vec::from_iter(routes.map(|route| route.to).filter(|to| self.kind(*to) == Kind::Service));
         if self.kind(arrow.from) != Kind::Balancer || !is_shared(arrow) || services.is_empty() {
             return vec![arrow.from];
         }
-        self.note(arrow.line, NoteKind::Moved(self.title(arrow.from), self.title(arrow.to)), &[]);
+        self.note(arrow.line, NoteKind::Moved(self.title(arrow.from), self.title(arrow.to)));
         services
     }
 
     fn add_arrow(&mut self, arrow: &Arrow, arrows: &[Arrow], depths: &[usize]) {
-        let Arrow { mut from, mut to, heads, line, .. } = *arrow;
+        let Arrow { mut from, mut to, heads, line, source, .. } = *arrow;
         // A worker that polls a service gets the jobs of that service's queue.
         if self.kind(from) == Kind::Worker && arrow.meanings.has(Meaning::Consume) {
             to = self.callees(to).find(|queue| self.kind(*queue) == Kind::Queue).unwrap_or(to);
@@ -231,19 +204,17 @@ impl Design {
         let writer = writers.min_by_key(|call| call.main.is_some() || call.is_write == Some(false));
         if let (Some(writer), true) = (writer, arrow.is_change) {
             from = writer.from;
-            self.note(line, NoteKind::Changes(self.title(arrow.from), self.title(from)), &[]);
+            self.note(line, NoteKind::Changes(self.title(arrow.from), self.title(from)));
         }
         let is_open = arrow.direction == Direction::Inferred;
         let is_directed = heads == Heads::One || !is_open;
-        let [keep, turn, remove] = [Direction::Drawn, Direction::Reversed, Direction::Removed]
-            .map(|direction| Correction::Direction(arrow.source, direction));
         let drawn = (self.title(from), self.title(to));
         if let Some(call) = self.calls.iter_mut().find(|call| (call.from, call.to) == (from, to)) {
             return call.merge(arrow);
         } else if !is_directed && self.has_call(to, from) {
             return;
         } else if self.has_call(to, from) && ![from, to].iter().any(|end| self.kind(*end) == Kind::Queue) {
-            return self.note(line, NoteKind::Reply(drawn.0, drawn.1), &[keep]);
+            return self.offer(line, NoteKind::Reply(drawn.0, drawn.1), source, &[KEEP_ARROW]);
         }
         let consumes = |arrow: &Arrow| arrow.meanings.has(Meaning::Consume);
         let feeds_caller = |other: &Arrow| {
@@ -268,7 +239,7 @@ impl Design {
         };
         let (caller, callee) = if is_reversed { (to, from) } else { (from, to) };
         if self.reachable(callee).contains(&caller) {
-            return self.note(line, NoteKind::Cycle(drawn.0, drawn.1), &[keep]);
+            return self.offer(line, NoteKind::Cycle(drawn.0, drawn.1), source, &[KEEP_ARROW]);
         }
         let first_new = self.calls.len();
         let result = self.connect(caller, callee, line);
@@ -277,16 +248,16 @@ impl Design {
         }
         // An arrow to clients may be a download.
         if self.kind(callee) == Kind::Clients && self.kind(caller) != Kind::Clients && is_open {
-            self.ask(Question::Reverses, arrow.source, [from, to], line, false);
+            self.ask(Question::Reverses, arrow, false);
         }
-        let flip = if is_reversed { keep } else { turn };
-        let (note, corrections): (_, &[_]) = match result {
+        let flip = if is_reversed { KEEP_ARROW } else { REVERSE };
+        let (note, choices): (_, &[_]) = match result {
             Err(reason) => (NoteKind::Impossible(drawn.0, drawn.1, reason), &[flip]),
-            Ok(()) if !is_directed => (NoteKind::Directed(self.title(caller), self.title(callee)), &[flip, remove]),
-            Ok(()) if is_reversed => (NoteKind::Reversed(drawn.0, drawn.1), &[keep, remove]),
+            Ok(()) if !is_directed => (NoteKind::Directed(self.title(caller), self.title(callee)), &[flip, REMOVE]),
+            Ok(()) if is_reversed => (NoteKind::Reversed(drawn.0, drawn.1), &[flip, REMOVE]),
             Ok(()) => return,
         };
-        self.note(line, note, corrections);
+        self.offer(line, note, source, choices);
     }
 
     /// Adds a call, through a new worker or queue if it needs one.
@@ -294,7 +265,7 @@ impl Design {
         if self.has_call(from, to) {
             return Ok(());
         }
-        let added_queue = self.calls.iter().find(|call| call.to == to && !call.is_drawn);
+        let added_queue = self.calls.iter().find(|call| call.to == to && call.source.is_none());
         let from = match (self.kind(from), self.kind(to), added_queue) {
             (Kind::Queue, Kind::Worker, _) | (_, Kind::Clients, _) | (Kind::Database, ..) => from,
             (Kind::Queue, ..) => self.add_callee(from, Kind::Worker, to, line),
@@ -319,16 +290,16 @@ impl Design {
         }
         let is_entry = |group| self.kind(group).has_routes() && self.callers(group).next().is_none();
         let has_users = self.calls.iter().any(|call| is_entry(call.from));
-        let kept: Vec<usize> = (0..self.groups.len()).filter(|group| !self.groups[*group].is_removed).collect();
+        let kept: Vec<usize> = (0..self.groups.len()).filter(|group| !self.groups[*group].is_passive).collect();
         for group in kept {
             let Group { line, kind, .. } = self.groups[group];
             // A flowchart may show nothing but a store with its replicas or backups.
             let is_alone = matches!(kind, Kind::Database | Kind::Cache) && self.calls.is_empty() && has_arrows;
             let has_room = self.used_groups().count() + usize::from(kind == Kind::Worker) < MAX_GROUPS;
             if !self.is_used(group) && !is_alone {
-                self.note(line, NoteKind::Unconnected(self.title(group)), &[]);
+                self.note(line, NoteKind::Unconnected(self.title(group)));
             } else if kind != Kind::Clients && self.callers(group).next().is_none() && has_room {
-                self.note(line, NoteKind::AddedClients(self.title(group)), &[]);
+                self.note(line, NoteKind::AddedClients(self.title(group)));
                 let waits = self.calls_of(group).any(|call| call.mode == Mode::Required);
                 let only_observes = !waits && self.callees(group).any(|callee| self.kind(callee) == Kind::Service);
                 self.groups[group].is_side_entry = has_users && !kind.has_routes() || only_observes;
@@ -343,7 +314,7 @@ impl Design {
     fn add_callee(&mut self, from: usize, kind: Kind, next: usize, line: usize) -> usize {
         let cause = if kind == Kind::Worker { from } else { next };
         let note = if kind == Kind::Worker { NoteKind::AddedWorker } else { NoteKind::AddedQueue };
-        self.note(line, note(self.title(cause)), &[Correction::Kind(cause, Kind::Service)]);
+        self.offer(line, note(self.title(cause)), Some(cause), &[MAKE_SERVICE]);
         let to = self.add_group(kind, next, line);
         self.calls.push(Arrow { from, to, line, ..Arrow::default() });
         to
@@ -364,11 +335,16 @@ impl Design {
         let mut next = 0;
         while let Some(group) = reached.get(next).copied() {
             for callee in self.callees(group) {
-                reached.extend((!reached.contains(&callee)).then_some(callee));
+                push_unique(&mut reached, callee);
             }
             next += 1;
         }
         reached
+    }
+
+    /// Returns whether a call publishes a job, which is asynchronous by nature. The caller still waits for the queue.
+    pub fn is_job(&self, call: &Arrow) -> bool {
+        self.kind(call.to) == Kind::Queue && self.kind(call.from) != Kind::External && !call.is_change
     }
 
     pub fn has_call(&self, from: usize, to: usize) -> bool {
@@ -384,8 +360,14 @@ impl Design {
         self.groups[group].title.clone()
     }
 
-    pub fn note(&mut self, line: usize, kind: NoteKind, corrections: &[Correction]) {
-        self.notes.push(Note { line, kind, corrections: corrections.to_vec() });
+    pub fn note(&mut self, line: usize, kind: NoteKind) {
+        self.offer(line, kind, None, &[]);
+    }
+
+    /// Adds a note whose buttons label an edge or a node.
+    pub fn offer(&mut self, line: usize, kind: NoteKind, subject: Option<usize>, choices: &[Choice]) {
+        let buttons = choices.iter().filter_map(|(text, label)| Some((*text, Correction::Label(subject?, label))));
+        self.notes.push(Note { line, kind, buttons: buttons.collect() });
     }
 }
 

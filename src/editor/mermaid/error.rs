@@ -1,7 +1,5 @@
 //! The reasons for which a diagram cannot become an architecture.
 
-use std::fmt;
-
 use crate::scenario::{Problem, ProblemKind};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -11,43 +9,28 @@ pub struct DiagramError {
     pub kind: ErrorKind,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum ErrorKind {
-    /// Another type of Mermaid diagram, by its keyword.
+    #[error("{}", tr!("this is a Mermaid {}; only a flowchart can be imported", .0))]
     NotAFlowchart(&'static str),
-    /// With the text that was found instead.
+    #[error("{}", if .0.is_empty() { tr!("expected a node, but the line ends") } else { tr!("expected a node, found “{}”", .0) })]
     ExpectedNode(String),
+    #[error("{}", tr!("expected an arrow, found “{}”; a name with spaces goes in brackets, as in A[Two words]", .0))]
     ExpectedArrow(String),
-    /// With the delimiter that is missing.
+    #[error("{}", tr!("the closing “{}” is missing", .0))]
     Unclosed(&'static str),
+    #[error("{}", tr!("this “end” closes no subgraph"))]
     EndWithoutSubgraph,
-    /// With the limit.
+    #[error("{}", tr!("the flowchart has more than {} nodes", .0))]
     TooManyNodes(usize),
+    #[error("{}", tr!("the flowchart has more than {} arrows", .0))]
     TooManyArrows(usize),
+    #[error("{}", tr!("the flowchart has more than {} subgraphs", .0))]
     TooManySubgraphs(usize),
+    #[error("{}", tr!("the flowchart has no arrow along which requests could flow"))]
     NoCalls,
-    /// The architecture exceeds a limit of scenarios.
+    #[error("{}", tr!("the architecture is too large: {}", .0))]
     Invalid(Problem),
-}
-
-impl fmt::Display for ErrorKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&match self {
-            Self::NotAFlowchart(keyword) => tr!("this is a Mermaid {keyword}; only a flowchart can be imported"),
-            Self::ExpectedNode(found) if found.is_empty() => tr!("expected a node, but the line ends"),
-            Self::ExpectedNode(found) => tr!("expected a node, found “{found}”"),
-            Self::ExpectedArrow(found) => {
-                tr!("expected an arrow, found “{found}”; a name with spaces goes in brackets, as in A[Two words]")
-            }
-            Self::Unclosed(delimiter) => tr!("the closing “{delimiter}” is missing"),
-            Self::EndWithoutSubgraph => tr!("this “end” closes no subgraph"),
-            Self::TooManyNodes(limit) => tr!("the flowchart has more than {limit} nodes"),
-            Self::TooManyArrows(limit) => tr!("the flowchart has more than {limit} arrows"),
-            Self::TooManySubgraphs(limit) => tr!("the flowchart has more than {limit} subgraphs"),
-            Self::NoCalls => tr!("the flowchart has no arrow along which requests could flow"),
-            Self::Invalid(problem) => tr!("the architecture is too large: {problem}"),
-        })
-    }
 }
 
 impl DiagramError {

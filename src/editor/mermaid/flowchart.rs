@@ -63,6 +63,8 @@ pub struct Subgraph {
     pub id: String,
     pub title: String,
     pub parent: Option<usize>,
+    /// Known once the user has decided.
+    pub is_region: Option<bool>,
     pub line: usize,
 }
 
@@ -83,7 +85,7 @@ impl Flowchart {
         }
         let Edge { from, to, .. } = self.edges[index];
         for edge in self.edges.iter_mut().filter(|edge| (edge.from, edge.to) == (from, to)) {
-            super::words::append(&mut edge.label, label);
+            edge.label = format!("{}; {label}", edge.label);
         }
     }
 

@@ -1,7 +1,6 @@
 //! Infers what a flowchart leaves unsaid: each node's kind, name and replicas, and which subgraphs are regions.
 
 use super::arrows::{Arrow, Direction};
-use super::counts::{Count, replicas};
 use super::flowchart::{Flowchart, Node};
 use super::kinds::{Kind, declared_kind, guess_kinds, kind_by_text};
 use super::meanings::{Meanings, role_in};
@@ -22,25 +21,33 @@ const REGION_WORDS: &str = "region datacenter datacentre us usa eu uk ap apac em
                             eastus westus westeurope northeurope virginia ohio oregon ireland frankfurt london tokyo \
                             singapore sydney mumbai";
 
-#[derive(Clone, Debug, PartialEq)]
-pub struct NodeGuess {
+/// A node with what was guessed about it. A design completes it, and adds further groups.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Group {
     /// The first line of its label, or all lines if another node would have the same name.
     pub title: String,
-    /// The name of its group.
     pub name: String,
+    pub line: usize,
     pub kind: Kind,
-    /// Whether a class or the user has chosen its kind.
+    /// Whether a class has chosen its kind.
     pub is_declared: bool,
-    /// The replicas, if the label gives them.
-    pub count: Option<Count>,
+    pub count: u32,
+    /// The subgraph of each replica's region, round-robin.
+    pub regions: Vec<usize>,
     /// The meanings of the word in its label that gives it a role, such as "standby".
     pub role: Meanings,
-    /// Whether it carries no user requests, and is left out.
+    /// Whether it is left out, because it carries no user requests or has joined the group of its primary.
     pub is_passive: bool,
     /// Whether the arrows into it then continue along the arrows out of it.
     pub is_directory: bool,
-    /// Whether it stays a store of its own, although it looks like a replica.
-    pub is_separate: bool,
+    /// Whether its callees are replicas of one service. `None` leaves that to their names.
+    pub pools: Option<bool>,
+    /// Whether it got clients although the flowchart shows its users elsewhere.
+    pub is_side_entry: bool,
+    /// Whether it passes on requests, all of which are writes or only feed queues.
+    pub only_writes: bool,
+    /// The indices of the types that reach it. `None` stands for the requests without a type, such as a worker's.
+    pub arrivals: Vec<Option<usize>>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -54,11 +61,9 @@ pub struct SubgraphGuess {
 /// One guess for each node, edge and subgraph of a flowchart, in its order.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Guesses {
-    pub nodes: Vec<NodeGuess>,
+    pub nodes: Vec<Group>,
     pub arrows: Vec<Arrow>,
     pub subgraphs: Vec<SubgraphGuess>,
-    /// If false, the import creates no request types.
-    pub has_types: bool,
 }
 
 impl Guesses {
@@ -69,11 +74,12 @@ impl Guesses {
         let read = |(index, edge)| Arrow::new(index, edge, dots_matter);
         let arrows: Vec<Arrow> = flowchart.edges.iter().enumerate().map(read).collect();
         // Monitoring says nothing about what a node is.
-        let observes = |node| is_tool(flowchart, node) && kind_by_text(flowchart, node) != Kind::Worker;
+        let are_tools = Vec::from_iter(flowchart.nodes.iter().map(|node| is_tool(flowchart, node)));
+        let observes = |node: usize| are_tools[node] && kind_by_text(flowchart, node) != Kind::Worker;
         let mut requests = arrows.clone();
         requests.retain(|arrow| arrow.direction != Direction::Removed && !observes(arrow.from));
-        let edges = requests.iter().map(|arrow| flowchart.edges[arrow.source].clone()).collect();
-        let kinds = guess_kinds(&Flowchart { edges, ..flowchart.clone() }, &requests, &short_names);
+        let edges = requests.iter().filter_map(|arrow| Some(flowchart.edges[arrow.source?].clone())).collect();
+        let kinds = guess_kinds(&Flowchart { edges, ..flowchart.clone() }, &requests);
         let nodes = flowchart.nodes.iter().enumerate().map(|(index, node)| {
             let label = node.text();
             let is_ambiguous = short_names.iter().filter(|other| **other == short_names[index]).count() > 1;
@@ -88,19 +94,21 @@ impl Guesses {
             let name = unique_name(&[&distinct, &node.id, kind.preset().name], &mut names);
             let is_directory = has_word(product(node), DIRECTORIES);
             // A scaling group without an arrow to its instances stands for them.
-            let is_group = flowchart.callees(index).is_empty() && has_word(product(node), "group asg");
-            let is_bypassed = is_directory && !is_group && !is_declared && Question::HasTraffic.answer(node).is_none();
-            let is_passive = is_bypassed || is_tool(flowchart, index);
-            let (count, role) = (replicas(label), role_in(label));
-            NodeGuess { title, name, kind, is_declared, count, role, is_passive, is_directory, is_separate: false }
+            let callees = flowchart.callees(index);
+            let has_instances = !callees.is_empty() && callees.iter().all(|callee| !kinds[*callee].is_store());
+            let is_group = !has_instances && has_word(product(node), "group asg");
+            let is_passive = is_directory && !is_group && !is_declared || are_tools[index];
+            let is_passive = is_passive && Question::HasTraffic.answer(node) != Some(true);
+            let role = role_in(label);
+            Group { title, name, kind, is_declared, role, is_passive, is_directory, ..Group::default() }
         });
         let nodes = nodes.collect();
         let subgraphs = flowchart.subgraphs.iter().map(|subgraph| {
-            let is_region = has_word(&subgraph.title, REGION_WORDS);
+            let is_region = subgraph.is_region.unwrap_or_else(|| has_word(&subgraph.title, REGION_WORDS));
             let name = unique_name(&[subgraph.title.trim_start_matches("Region "), &subgraph.id, "region"], &mut names);
             SubgraphGuess { title: subgraph.title.replace('\n', " "), name, is_region }
         });
-        let mut guesses = Guesses { nodes, arrows, subgraphs: subgraphs.collect(), has_types: true };
+        let mut guesses = Guesses { nodes, arrows, subgraphs: subgraphs.collect() };
         roles::assign(flowchart, &mut guesses);
         guesses
     }
@@ -111,15 +119,13 @@ fn product(node: &Node) -> &str {
     node.title().split('(').find(|part| !part.is_empty()).unwrap_or_default()
 }
 
-fn is_tool(flowchart: &Flowchart, index: usize) -> bool {
-    let node = &flowchart.nodes[index];
+fn is_tool(flowchart: &Flowchart, node: &Node) -> bool {
     // A "Metrics API" is a service like any other.
     let is_named = has_word(product(node), PASSIVE_WORDS) && !has_word(product(node), "api service");
     // A subgraph that holds most nodes is named after the product, not its tools.
     let peers = flowchart.nodes.iter().filter(|other| other.subgraph == node.subgraph).count();
     let around = node.subgraph.map_or("", |subgraph| &flowchart.subgraphs[subgraph].title);
     let is_among_tools = 2 * peers <= flowchart.nodes.len() && has_word(around, TOOLING_WORDS);
-    !Question::HasTraffic
-        .answer(node)
-        .unwrap_or(declared_kind(&node.classes).is_some() || !(is_named || is_among_tools))
+    let is_tool = (is_named || is_among_tools) && declared_kind(&node.classes).is_none();
+    !Question::HasTraffic.answer(node).unwrap_or(!is_tool)
 }

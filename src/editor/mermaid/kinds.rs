@@ -2,7 +2,6 @@
 
 mod labels;
 
-use crate::common::calls::service_name;
 use crate::editor::{PALETTE, Preset};
 use crate::model::CallRole;
 
@@ -94,7 +93,7 @@ const PRODUCTS: &[(Kind, &str)] = &[
 ];
 
 /// Connection poolers, which a database's name or shape would otherwise turn into the database.
-const POOLERS: &str =
+pub(super) const POOLERS: &str =
     "pgbouncer pgpool proxysql pgcat pooler mycat vitess maxscale sql_proxy rds_proxy db_proxy database_proxy";
 /// These send requests if no arrow points to them.
 const SOURCE_WORDS: &str = "owner staff driver admin administrator operator merchant seller developer student teacher patient \
@@ -109,8 +108,8 @@ const BROKER_WORDS: &str = "queue broker pubsub pub_sub celery bullmq sidekiq é˜
 const CONTAINER_WORDS: &str = "db database datastore store storage table server service";
 const FUNCTION_WORDS: &str = "cache caching queue mq";
 
-/// Returns the kind of each node. `names` has the name of each label's first line.
-pub(super) fn guess_kinds(flowchart: &Flowchart, arrows: &[Arrow], names: &[String]) -> Vec<Kind> {
+/// Returns the kind of each node.
+pub(super) fn guess_kinds(flowchart: &Flowchart, arrows: &[Arrow]) -> Vec<Kind> {
     let nodes = 0..flowchart.nodes.len();
     let by_text: Vec<Kind> = nodes.clone().map(|node| kind_by_text(flowchart, node)).collect();
     let mut roles: Vec<Kind> = by_text.iter().map(|kind| kind.role()).collect();
@@ -119,21 +118,19 @@ pub(super) fn guess_kinds(flowchart: &Flowchart, arrows: &[Arrow], names: &[Stri
             roles[node] = labels::store_kind(flowchart, arrows, node, &roles).unwrap_or(roles[node]);
         }
     }
-    let balances = |node: usize| calls_only_copies(flowchart, node, &roles, names);
     let guess = |node: usize| match (declared_kind(&flowchart.nodes[node].classes), roles[node]) {
         (Some(kind), _) => kind,
         _ if by_text[node] == Kind::Log => Kind::Log,
         (None, Kind::Service | Kind::Worker) if labels::takes_jobs(flowchart, arrows, node, &roles) => Kind::Worker,
         (None, Kind::Service) if is_client(flowchart, node, &roles) => Kind::Clients,
-        (None, Kind::Service) if balances(node) && !labels::has_fallback(flowchart, arrows, node) => Kind::Balancer,
         _ => kind_by_arrows(flowchart, node, &roles),
     };
     nodes.map(guess).collect()
 }
 
-/// Returns the kind that a class such as `:::sql-database` names. An exported design has these.
+/// Returns the kind that the last class such as `:::sql-database` names. An exported design has these.
 pub(super) fn declared_kind(classes: &[String]) -> Option<Kind> {
-    Kind::ALL.into_iter().find(|kind| classes.iter().any(|class| class == kind.preset().kind))
+    classes.iter().rev().find_map(|class| Kind::ALL.into_iter().find(|kind| class == kind.preset().kind))
 }
 
 pub(super) fn kind_by_text(flowchart: &Flowchart, index: usize) -> Kind {
@@ -225,17 +222,6 @@ pub(super) fn kind_by_words(phrase: &str) -> Option<Kind> {
         (Some(Kind::Service), _) if is_client_app => Some(Kind::Clients),
         (noun, _) => noun,
     }
-}
-
-/// Returns whether a node points to several copies of one service and to nothing else, as a Kubernetes Service does.
-fn calls_only_copies(flowchart: &Flowchart, node: usize, kinds: &[Kind], names: &[String]) -> bool {
-    let callees = flowchart.callees(node);
-    let service = |callee: usize| service_name(&names[callee]);
-    // "Pod 1" has no name but that of its role.
-    let is_named = |callee: usize| !service(callee).is_empty() || names[callee].len() > 2;
-    let is_copy =
-        |&other: &usize| kinds[other] == Kind::Service && is_named(other) && service(other) == service(callees[0]);
-    callees.iter().any(|callee| *callee != callees[0]) && callees.iter().all(is_copy)
 }
 
 /// Corrects a kind that does not fit the node's place in the flowchart.

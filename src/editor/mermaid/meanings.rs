@@ -39,12 +39,17 @@ pub enum Meaning {
     Telemetry,
     /// Monitoring, deploying or configuring.
     Control,
+    AsDrawn,
+    Reversed,
+    NoRequests,
+    AllRequests,
+    SomeRequests,
 }
 
 /// A word may have several meanings.
 const VOCABULARY: &[(Meaning, &str)] = &[
     (Meaning::Filler, "a the and or via to from for of in over with is it only all best fire use send data copy job"),
-    (Meaning::Filler, "task message some as drawn reversed"),
+    (Meaning::Filler, "task message some as"),
     (Meaning::Traffic, "http https grpc rpc rest graphql tcp udp tls mtls ssl ws wss websocket json sql jdbc amqp"),
     (Meaning::Traffic, "api port call request query queries forward proxy route traffic round robin get post put"),
     (Meaning::Traffic, "patch delete cache aside through miss lookup login logout"),
@@ -72,11 +77,23 @@ const VOCABULARY: &[(Meaning, &str)] = &[
     (Meaning::Export, "archive archival snapshot dump export analytics etl cdc datawarehouse datalake 归档"),
     (Meaning::Telemetry, "log logging metric trace telemetry 日志"),
     (Meaning::Control, "health healthcheck heartbeat scrape control deploy provision 监控 監視"),
+    (Meaning::AsDrawn, "asdrawn"),
+    (Meaning::Reversed, "reversed"),
+    (Meaning::NoRequests, "norequest"),
+    (Meaning::AllRequests, "allrequest"),
+    (Meaning::SomeRequests, "somerequest"),
 ];
 
 /// The meanings that a negation turns into each other.
 const OPPOSITES: [(Meaning, Meaning); 2] =
     [(Meaning::Required, Meaning::Optional), (Meaning::Synchronous, Meaning::Asynchronous)];
+
+/// Of the meanings in a row, the last one in a label holds, so that an answer overrides the words before it.
+const RIVALS: [&[Meaning]; 3] = [
+    &[Meaning::Required, Meaning::Optional, Meaning::Fallback],
+    &[Meaning::Synchronous, Meaning::Asynchronous],
+    &[Meaning::AsDrawn, Meaning::Reversed, Meaning::NoRequests],
+];
 
 /// The endings of inflected words, and what replaces each in the listed form.
 const ENDINGS: [(&str, &str); 7] =
@@ -93,6 +110,9 @@ impl Meanings {
         let mut is_condition = false;
         let mut has_verb = false;
         for Term { meanings, .. } in terms(label) {
+            for rival in RIVALS.into_iter().filter(|rivals| meanings.has_any(rivals)).flatten() {
+                all.0 &= !(1 << *rival as u32);
+            }
             all.extend(meanings);
             // "If Stripe fails" describes a fallback, but "retry on failure" does not.
             is_condition |= meanings.has(Meaning::Condition) && !has_verb;
@@ -143,8 +163,12 @@ pub fn tokens(label: &str) -> Vec<&str> {
 
 /// Returns the terms of a label, without its paths and the name after "fallback for".
 pub fn terms(label: &str) -> Vec<Term> {
+    split(label, ",;").into_iter().flat_map(clause_terms).collect()
+}
+
+fn clause_terms(clause: &str) -> Vec<Term> {
     let mut terms = Vec::new();
-    let tokens = tokens(label);
+    let tokens = tokens(clause);
     for (index, token) in tokens.iter().enumerate() {
         if token.starts_with('/') || matches!(tokens[..index], [.., "fallback", "for"]) {
             continue;

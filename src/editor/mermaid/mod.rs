@@ -58,6 +58,7 @@ use flowchart::Flowchart;
 use guesses::Guesses;
 pub(crate) use kinds::Kind;
 pub(crate) use notes::Note;
+use notes::NoteKind;
 
 const MAX_TITLE_CHARS: usize = 80;
 
@@ -65,7 +66,6 @@ const MAX_TITLE_CHARS: usize = 80;
 #[cfg_attr(not(target_arch = "wasm32"), allow(dead_code, reason = "only the page corrects guesses"))]
 pub(crate) struct Diagram {
     flowchart: Flowchart,
-    corrections: Vec<Correction>,
     pub guesses: Guesses,
     /// Where the architecture differs from the flowchart.
     pub notes: Vec<Note>,
@@ -81,17 +81,16 @@ impl Diagram {
         if matches!(Input::parse(text, None, &RecordingOptions::default()), Ok(Input::Scenario(_))) {
             return None;
         }
-        Some(source.and_then(|source| syntax::parse(&source)).and_then(|chart| Diagram::build(chart, Vec::new())))
+        Some(source.and_then(|source| syntax::parse(&source)).and_then(Diagram::build))
     }
 
     pub fn warnings(&self) -> Vec<Problem> {
         self.questions.iter().chain(&self.notes).map(Note::warning).collect()
     }
 
-    fn build(flowchart: Flowchart, corrections: Vec<Correction>) -> Result<Diagram, DiagramError> {
+    fn build(flowchart: Flowchart) -> Result<Diagram, DiagramError> {
         let mut guesses = Guesses::new(&flowchart);
-        corrections.iter().for_each(|correction| correction.apply(&mut guesses));
-        // Only the calls show who consumes from a queue, and which proxy has no backend.
+        // Only the calls show which workers consume from a queue, and which nodes are proxies.
         let draft = Design::new(&flowchart, &guesses);
         for (index, node) in guesses.nodes.iter_mut().enumerate().filter(|(_, node)| !node.is_declared) {
             let has_added = draft.callees(index).any(|worker| worker >= flowchart.nodes.len());
@@ -100,6 +99,8 @@ impl Diagram {
                 node.kind = Kind::Log;
             } else if matches!(node.kind, Kind::Balancer | Kind::Limiter) && draft.is_leaf(index) {
                 node.kind = Kind::Service;
+            } else if node.kind == Kind::Service && draft.calls_only_copies(index) {
+                node.kind = Kind::Balancer;
             }
         }
         let mut design = Design::new(&flowchart, &guesses);
@@ -108,17 +109,15 @@ impl Diagram {
             return Err(error(ErrorKind::NoCalls));
         }
         design.ask_about_nodes(&flowchart, &guesses);
-        design.route(guesses.has_types);
+        design.route();
         design.ask_about_arrows(&flowchart, &guesses);
-        for call in design.calls.clone().iter().filter(|call| call.is_drawn) {
-            settings::note_call(&mut design, call);
-        }
-        design.notes.compact_sort_by_key(|note| note.line);
+        settings::settle(&mut design);
+        let questions = design.notes.extract_if(.., |note| matches!(note.kind, NoteKind::Question(..))).collect();
+        design.notes.compact_sort_by_key(|note| (matches!(note.kind, NoteKind::IgnoredWords(..)), note.line));
         design.notes.dedup();
         let document = Document::from_json(&to_tree(&flowchart, &guesses, &design).json())
             .map_err(|mut problems| error(ErrorKind::Invalid(problems.swap_remove(0))))?;
-        let Design { notes, questions, .. } = design;
-        Ok(Diagram { flowchart, corrections, guesses, notes, questions, document: Rc::new(document) })
+        Ok(Diagram { flowchart, guesses, notes: design.notes, questions, document: Rc::new(document) })
     }
 }
 
@@ -169,4 +168,10 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
     }
     path::set(&mut tree, "vitals", parse(DEFAULT_CHARTS));
     tree
+}
+
+fn push_unique<T: PartialEq>(list: &mut Vec<T>, item: T) {
+    if !list.contains(&item) {
+        list.push(item);
+    }
 }

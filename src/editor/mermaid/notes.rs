@@ -12,16 +12,16 @@ use super::questions::Question;
 pub struct Note {
     pub line: usize,
     pub kind: NoteKind,
-    pub corrections: Vec<Correction>,
+    pub buttons: Vec<(&'static str, Correction)>,
 }
 
 impl Note {
     pub fn warning(&self) -> Problem {
         use NoteKind::*;
         let mut text = self.kind.to_string();
-        if let NoteKind::Question(question, ..) = self.kind {
+        if let Question(question, ..) = self.kind {
             // The quotes keep a label from being translated.
-            let [yes, no] = [true, false].map(|answer| format!("“{}”", question.label(answer)));
+            let [yes, no] = question.labels().map(|label| format!("“{label}”"));
             let place = if yes.contains(':') { "after the node" } else { "on the arrow" };
             text = tr!("{text} Write {yes} (yes) or {no} (no) {place}.");
         }
@@ -62,8 +62,6 @@ pub enum NoteKind {
     Fallback(String, String, String),
     /// The caller, and a callee that is drawn as a fallback but is called like any other.
     NoFallback(String, String),
-    /// A database that holds jobs.
-    QueueByLabels(String),
     Optional(String, String),
     /// The clients and their mix.
     Mix(String, String),
@@ -100,7 +98,6 @@ impl fmt::Display for NoteKind {
                 tr!("{from} calls {to} only if {main} fails; the call to {main} got a circuit breaker")
             }
             NoFallback(from, to) => tr!("{to} did not become a fallback: {from} calls it even while nothing fails"),
-            QueueByLabels(title) => tr!("{title} was taken for a queue, not a database"),
             UnclearCount(title) => tr!("the number of replicas of {title} was not understood, and became 1"),
             Optional(from, to) => tr!("{from} → {to} is optional, and got a circuit breaker"),
             Mix(clients, mix) => tr!("the request types of {clients} were guessed: {mix}"),

@@ -2,11 +2,11 @@
 
 use super::arrows::{Arrow, Direction, Mode};
 use super::calls::Design;
-use super::corrections::Correction;
 use super::flowchart::{Flowchart, Heads, Node, Shape};
 use super::guesses::Guesses;
-use super::kinds::{FRONTEND_WORDS, Kind, kind_by_text};
-use super::notes::{Note, NoteKind};
+use super::kinds::{FRONTEND_WORDS, Kind, POOLERS, kind_by_text, kind_by_words};
+use super::meanings::Meaning;
+use super::notes::NoteKind;
 use super::roles::{may_be_bypassed, may_support_proxy};
 use super::words::{has_word, words};
 
@@ -18,6 +18,8 @@ pub enum Question {
     HasTraffic,
     IsClient,
     IsCache,
+    IsQueue,
+    IsReplica,
     Caches,
     OnlyMisses,
     Broadcasts,
@@ -28,6 +30,7 @@ pub enum Question {
     Guards,
     Bypasses,
     Reverses,
+    TakesOver,
 }
 
 impl Question {
@@ -38,6 +41,8 @@ impl Question {
             HasTraffic => ([":::traffic", ":::no-traffic"], tr!("Does any request or job pass through {from}?")),
             IsClient => ([":::generator", ":::server"], tr!("Does {from} run on each user's device?")),
             IsCache => ([":::cache", ":::sql-database"], tr!("Can requests succeed without {from}?")),
+            IsQueue => ([":::queue", ":::sql-database"], tr!("Is {from} used as a queue?")),
+            IsReplica => ([":::replica", ":::separate"], tr!("Is {from} a replica of {to}?")),
             Caches => ([":::cache", ":::dispatcher"], tr!("Does {from} answer reads from its own cache?")),
             OnlyMisses => (["cache miss", "all requests"], tr!("Do cache hits of {from} skip {to}?")),
             Broadcasts => ([":::topic", ":::queue"], tr!("Does each consumer of {from} get its own messages?")),
@@ -48,26 +53,33 @@ impl Question {
             Guards => (["all requests", "some requests"], tr!("Does every request to {from} need {to}?")),
             Bypasses => (["cache-aside", "read-through"], tr!("Do requests go directly to {to} while {from} is down?")),
             Reverses => (["reversed", "as drawn"], tr!("Do requests go from {to} to {from}?")),
+            TakesOver => (["fallback", "optional"], tr!("Can {to} take over when {from} fails?")),
         }
     }
 
-    /// Returns the label of an arrow, or the `:::class` of a node, that gives an answer.
-    pub(super) fn label(self, answer: bool) -> &'static str {
-        self.wording("", "").0[usize::from(!answer)]
+    /// Returns the labels of an arrow, or the `:::class` of a node, for yes and for no.
+    pub(super) fn labels(self) -> [&'static str; 2] {
+        self.wording("", "").0
     }
 
     pub(super) fn answer(self, node: &Node) -> Option<bool> {
-        let is_given = |label: &str| node.classes.iter().any(|class| label.strip_prefix(":::") == Some(class));
-        [true, false].into_iter().find(|answer| is_given(self.label(*answer)))
+        let position = |class: &str| self.labels().iter().position(|label| label.strip_prefix(":::") == Some(class));
+        node.classes.iter().rev().find_map(|class| Some(position(class)? == 0))
     }
 }
 
 impl Design {
-    /// `index` is that of the edge or the node that takes the label. A question about a node has it at both ends.
-    pub(super) fn ask(&mut self, question: Question, index: usize, ends: [usize; 2], line: usize, assumed: bool) {
-        let kind = NoteKind::Question(question, ends.map(|end| self.title(end)), assumed);
-        let corrections = [true, false].map(|answer| Correction::Answer(question, index, answer)).to_vec();
-        self.questions.push(Note { line, kind, corrections });
+    /// Asks about the ends of an arrow. The answer labels its source.
+    pub(super) fn ask(&mut self, question: Question, arrow: &Arrow, assumed: bool) {
+        let kind = NoteKind::Question(question, [self.title(arrow.from), self.title(arrow.to)], assumed);
+        let [yes, no] = question.labels();
+        self.offer(arrow.line, kind, arrow.source, &[("Yes", yes), ("No", no)]);
+    }
+
+    /// Asks about two nodes. The answer labels the first.
+    pub(super) fn ask_about(&mut self, question: Question, [from, to]: [usize; 2], assumed: bool) {
+        let line = self.groups[from].line;
+        self.ask(question, &Arrow { from, to, line, source: Some(from), ..Arrow::default() }, assumed);
     }
 
     pub(super) fn ask_about_nodes(&mut self, flowchart: &Flowchart, guesses: &Guesses) {
@@ -78,13 +90,15 @@ impl Design {
             let services = callees.iter().filter(|kind| **kind == Kind::Service).count();
             let is_cache = self.is_cache_aside(index) && guesses.arrows.iter().all(|arrow| arrow.main != Some(index));
             let has_service = self.callers(index).any(|caller| self.kind(caller) == Kind::Service);
+            let is_named_store = matches!(kind_by_words(&guess.title), Some(Kind::Cache | Kind::Database))
+                || kind_by_text(flowchart, index) == Kind::Database;
             let is_cdn = guess.kind == Kind::Balancer && has_word(node.text(), "cdn cloudfront cloudflare");
             // One word among several may be a coincidence, as in "Secret Santa draw".
             let is_reached = flowchart.callers(index).iter().any(|caller| !guesses.nodes[*caller].is_passive);
             let is_unsure = guess.kind == Kind::Worker || is_reached && words(&guess.title).len() > 2;
             let may_be_tool = guess.is_passive && is_unsure || self.groups[index].is_side_entry;
             let may_be_client = self.may_be_client(flowchart, index, &callees);
-            let mut ask = |question, assumed| self.ask(question, index, [index; 2], node.line, assumed);
+            let mut ask = |question, assumed| self.ask_about(question, [index; 2], assumed);
             if may_be_tool && Question::HasTraffic.answer(node).is_none() {
                 ask(Question::HasTraffic, !guess.is_passive);
             } else if may_be_client {
@@ -95,6 +109,8 @@ impl Design {
                 ask(Question::Routes, true);
             } else if guess.kind.role() == Kind::Queue && callees.len() > 1 {
                 ask(Question::Broadcasts, guess.kind == Kind::Log);
+            } else if guess.kind == Kind::Queue && is_named_store {
+                ask(Question::IsQueue, true);
             } else if is_cache && has_service && !has_word(&guess.title, "cache 缓存") {
                 ask(Question::IsCache, true);
             } else if is_cdn && callees.len() == 1 {
@@ -120,15 +136,14 @@ impl Design {
 
     pub(super) fn ask_about_arrows(&mut self, flowchart: &Flowchart, guesses: &Guesses) {
         for (index, (edge, arrow)) in flowchart.edges.iter().zip(&guesses.arrows).enumerate() {
-            let ends = [edge.from, edge.to];
             if may_support_proxy(flowchart, guesses, index) {
-                self.ask(Question::Forwards, index, ends, edge.line, arrow.direction != Direction::Removed);
+                self.ask(Question::Forwards, arrow, arrow.direction != Direction::Removed);
             } else if may_be_bypassed(flowchart, guesses, edge) && !has_word(&edge.label, "aside") {
-                self.ask(Question::Bypasses, index, ends, edge.line, true);
+                self.ask(Question::Bypasses, arrow, true);
             }
         }
-        for arrow in self.calls.clone().into_iter().filter(|call| call.is_drawn) {
-            let Arrow { from, to, line, source: index, .. } = arrow;
+        for arrow in &self.calls.clone() {
+            let Arrow { from, to, source: Some(index), .. } = *arrow else { continue };
             let callee = self.kind(to);
             // No user waits for a tool that points at the users' services.
             let is_tool = self.groups[from].is_side_entry && self.callers(to).count() > 1;
@@ -142,33 +157,46 @@ impl Design {
                 caller => caller == Kind::Cache && callee == Kind::Service,
             };
             if may_be_data && arrow.direction == Direction::Inferred {
-                self.ask(Question::Reverses, index, [edge.from, edge.to], line, from == edge.to);
+                self.ask(Question::Reverses, &guesses.arrows[index], from == edge.to);
             }
-            let is_route = !arrow.endpoints.is_empty() || arrow.label.contains("some requests");
+            let is_route = !arrow.endpoints.is_empty()
+                || arrow.meanings.has(Meaning::SomeRequests)
+                || !self.has_different_services(from);
             let has_services = self.callees(from).any(|other| other != to && self.kind(other) == Kind::Service);
             let is_branch = self.kind(from) == Kind::Balancer && has_services && !is_route;
             if is_branch && has_word(&(self.title(to) + " " + &arrow.label), GUARD_WORDS) {
-                self.ask(Question::Guards, index, [from, to], line, false);
+                self.ask(Question::Guards, arrow, false);
             }
             // A cache is assumed to hold only a database's data.
             let is_origin = flowchart.nodes[edge.to].shape == Shape::Cylinder || self.callees(from).count() == 2;
             let has_cache = self.callees(from).any(|other| self.is_cache_aside(other));
             let is_open = arrow.mode == Mode::Required && !has_word(&arrow.label, "miss all_requests");
             if has_cache && is_origin && is_open && self.kind(from) == Kind::Service && !callee.is_store() {
-                self.ask(Question::OnlyMisses, index, [from, to], line, false);
+                self.ask(Question::OnlyMisses, arrow, false);
+            }
+            if let (Some(main), true) = (arrow.main, arrow.is_fallback && !has_word(&arrow.label, "fallback")) {
+                self.ask(Question::TakesOver, &Arrow { from: main, ..arrow.clone() }, true);
             }
             let is_paired = arrow.main.is_some()
                 || self.calls.iter().any(|call| call.to == to && call.is_fallback || call.main == Some(to));
             let is_moved = from != edge.to && self.kind(edge.from) == Kind::Balancer;
             let serves_requests = matches!(self.kind(from), Kind::Service | Kind::External);
-            if !serves_requests || is_tool || is_moved || arrow.is_settled || is_paired || callee == Kind::Queue {
+            if !serves_requests
+                || is_tool
+                || is_moved
+                || arrow.is_settled
+                || is_paired
+                || self.is_job(arrow)
+                || arrow.is_change && callee == Kind::Queue
+            {
                 continue;
             }
             let waits = arrow.mode != Mode::Asynchronous;
             // A service needs its stores, and its only callee.
-            let is_side_call = !callee.is_store() && self.callees(from).count() > 1 && arrow.endpoints.is_empty();
-            if is_side_call || (!waits || edge.is_dotted) && !self.is_cache_aside(to) {
-                self.ask(Question::Waits, index, [from, to], line, waits);
+            let is_store = callee.is_store() || has_word(&self.title(to), POOLERS);
+            let is_side_call = !is_store && self.callees(from).count() > 1 && arrow.endpoints.is_empty();
+            if is_side_call || callee == Kind::Queue || (!waits || edge.is_dotted) && !self.is_cache_aside(to) {
+                self.ask(Question::Waits, arrow, waits);
             }
         }
     }

@@ -10,11 +10,12 @@
 
 use crate::common::calls::service_name;
 
-use super::arrows::{Arrow, Direction, Mode};
+use super::arrows::{AWAITED, Arrow, Direction, Mode};
 use super::flowchart::{Edge, Flowchart, Heads};
-use super::guesses::{Guesses, NodeGuess};
+use super::guesses::{Group, Guesses};
 use super::kinds::{Kind, are_different_products, declared_kind, kind_by_words, relays_changes};
 use super::meanings::{Meaning, Meanings, Term, terms};
+use super::questions::Question;
 use super::words::{before, has_word, is_listed, split};
 
 const SINK: [Meaning; 3] = [Meaning::Backup, Meaning::Export, Meaning::Telemetry];
@@ -91,7 +92,7 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
     }
     for index in &side_arrows {
         let sink = flowchart.edges[*index].to;
-        if guesses.arrows.iter().any(|other| other.to == sink && !side_arrows.contains(&other.source)) {
+        if flowchart.edges.iter().enumerate().any(|(other, edge)| edge.to == sink && !side_arrows.contains(&other)) {
             guesses.arrows[*index].direction = Direction::Removed;
         } else {
             guesses.nodes[sink].is_passive = true;
@@ -105,7 +106,8 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
         let feeds = guesses.nodes[edge.to].kind == Kind::Queue && !guesses.arrows[index].meanings.has(Meaning::Consume);
         if is_lone && feeds && has_workers {
             guesses.nodes[edge.from].kind = Kind::Clients;
-            guesses.nodes[edge.from].is_passive |= flowchart.callers(edge.to).len() > 1;
+            let is_kept = Question::HasTraffic.answer(&flowchart.nodes[edge.from]) == Some(true);
+            guesses.nodes[edge.from].is_passive |= !is_kept && flowchart.callers(edge.to).len() > 1;
         }
         let is_set_apart = edge.is_dotted && guesses.arrows[index].mode == Mode::Asynchronous;
         let is_store = matches!(kinds[edge.to], Kind::Cache | Kind::Database);
@@ -116,7 +118,7 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
 }
 
 /// Returns whether a service is a worker whose queue is not drawn. A "payment processor" answers its caller.
-fn works_in_background(node: &NodeGuess) -> bool {
+fn works_in_background(node: &Group) -> bool {
     let is_worker = kind_by_words(&node.title) == Some(Kind::Worker) && !has_word(&node.title, "processor");
     node.kind == Kind::Service && !node.is_declared && (is_worker || has_word(&node.title, "worker background"))
 }
@@ -143,6 +145,7 @@ pub fn may_support_proxy(flowchart: &Flowchart, guesses: &Guesses, index: usize)
     matches!(caller, Kind::Clients | Kind::Balancer | Kind::Limiter)
         && (edge.is_dotted || !is_server)
         && !(is_route || arrow.is_settled || arrow.is_fallback || callee.is_declared || callee.is_passive)
+        && !arrow.meanings.has(Meaning::AsDrawn)
         && callee.kind != Kind::Clients
         && has_sibling(flowchart, edge)
         && flowchart.callees(edge.to).is_empty()
@@ -152,7 +155,8 @@ pub fn may_support_proxy(flowchart: &Flowchart, guesses: &Guesses, index: usize)
 /// Returns the store of which a node is a replica.
 pub fn primary_of(flowchart: &Flowchart, guesses: &Guesses, node: usize) -> Option<usize> {
     let own = &guesses.nodes[node];
-    if !matches!(own.kind, Kind::Database | Kind::Cache) || own.is_passive || own.is_separate {
+    let is_separate = Question::IsReplica.answer(&flowchart.nodes[node]) == Some(false);
+    if !matches!(own.kind, Kind::Database | Kind::Cache) || own.is_passive || is_separate {
         return None;
     }
     let is_replica = names_replica(guesses, node);
@@ -205,7 +209,7 @@ pub fn primary_of(flowchart: &Flowchart, guesses: &Guesses, node: usize) -> Opti
 }
 
 /// Returns whether a node's label or an arrow to it calls it a replica.
-fn names_replica(guesses: &Guesses, node: usize) -> bool {
+pub fn names_replica(guesses: &Guesses, node: usize) -> bool {
     let guess = &guesses.nodes[node];
     guess.role.has(Meaning::Replica)
         || guess.kind == Kind::Database && guess.name.starts_with("read-")
@@ -227,11 +231,12 @@ fn fallback_threshold(flowchart: &Flowchart, guesses: &Guesses, arrow: &Arrow) -
     let is_data = matches!(guess.kind, Kind::Database | Kind::Cache)
         || has_word(&node.label, STORAGE_WORDS)
         || has_word(&arrow.label, STORAGE_WORDS);
-    if arrow.meanings.has(Meaning::Backup) && !is_data {
+    let has_mode = arrow.meanings.has_any(&[Meaning::Required, Meaning::Optional]);
+    if arrow.meanings.has(Meaning::Backup) && !is_data && !has_mode {
         return Some(SIMILAR_CALLEE);
     }
     // An export labels its fallbacks, and an arrow such as "10%" says which requests take it.
-    if guess.is_declared || arrow.meanings.has_any(&[Meaning::Required, Meaning::Share, Meaning::Primary]) {
+    if guess.is_declared || has_mode || arrow.meanings.has_any(&[Meaning::Share, Meaning::Primary]) {
         return None;
     }
     if guess.role.has(Meaning::Fallback) {
@@ -304,7 +309,8 @@ fn is_sink(flowchart: &Flowchart, guesses: &Guesses, index: usize) -> bool {
     let node = &flowchart.nodes[edge.to];
     let is_service = callee.kind == Kind::Service;
     let is_reply = is_service && flowchart.callees(edge.to).contains(&edge.from);
-    if callee.kind == Kind::Clients || is_reply {
+    let is_kept = arrow.direction != Direction::Inferred || Question::HasTraffic.answer(node) == Some(true);
+    if callee.kind == Kind::Clients || is_reply || is_kept && !caller.kind.has_call_settings() {
         return false;
     }
     // "S3 (backups)" holds nothing else, but "Postgres (daily backups)" may.
@@ -317,7 +323,7 @@ fn is_sink(flowchart: &Flowchart, guesses: &Guesses, index: usize) -> bool {
     let by_label =
         arrow.meanings.has_any(&SINK) && split(&label, ",+&/").into_iter().map(Meanings::of).all(is_unneeded);
     let is_telemetry = arrow.meanings.has(Meaning::Telemetry) || Meanings::of(&callee.title).has(Meaning::Telemetry);
-    let is_awaited = arrow.meanings.has_any(&[Meaning::Required, Meaning::Synchronous, Meaning::Read, Meaning::Query]);
+    let is_awaited = arrow.meanings.has_any(&AWAITED);
     let is_side = has_sibling(flowchart, edge) && !is_awaited && arrow.endpoints.is_empty();
     match caller.kind {
         Kind::Database => by_name || by_label || mentions_sink && !is_service,

@@ -8,10 +8,10 @@ use crate::common::request_type::MAX_TYPES;
 
 use super::arrows::{Arrow, Endpoint, Mode};
 use super::calls::Design;
-use super::corrections::Correction;
 use super::kinds::Kind;
 use super::meanings::Meaning;
 use super::notes::NoteKind;
+use super::push_unique;
 use super::questions::Question;
 
 /// A type of reads is this many times as frequent as a type of writes.
@@ -19,7 +19,7 @@ const READS_PER_WRITE: f64 = 4.0;
 
 impl Design {
     /// Sets the types and the share of each call, and notes what it has guessed.
-    pub fn route(&mut self, has_types: bool) {
+    pub fn route(&mut self) {
         let order = self.callers_first();
         let mut found: Vec<Vec<usize>> = vec![Vec::new(); self.groups.len()];
         let mut only_enqueues = vec![false; self.groups.len()];
@@ -35,26 +35,23 @@ impl Design {
             let is_write = |call: &Arrow| {
                 let writes = call.meanings.has_any(&[Meaning::Write, Meaning::WriteMethod]);
                 let reads = call.meanings.has_any(&[Meaning::Read, Meaning::Query]);
-                !reads && (writes || self.groups[call.to].only_writes || !call.is_drawn && only_enqueues[call.to])
+                !reads
+                    && (writes || self.groups[call.to].only_writes || call.source.is_none() && only_enqueues[call.to])
             };
             let only_posts = self.calls_of(group).map(|call| call.meanings.has(Meaning::WriteMethod)).eq([true]);
             let passes_on = self.kind(group).has_routes() || only_posts;
             self.groups[group].only_writes = passes_on && self.calls_of(group).all(is_write);
         }
         for group in order {
-            if self.kind(group) == Kind::Clients {
-                let is_typed = has_types && found[group].len() > 1 && self.types.len() <= MAX_TYPES;
-                let types = found[group].iter().copied().map(Some).collect();
-                self.groups[group].arrivals = if is_typed { types } else { vec![None] };
-                if has_types && !is_typed && self.types.len() < MAX_TYPES {
-                    self.groups[group].arrivals[0] = self.own_type(group).map(|endpoint| self.intern(&endpoint));
-                }
+            let is_client = self.kind(group) == Kind::Clients;
+            if is_client && found[group].len() > 1 && self.types.len() <= MAX_TYPES {
+                self.groups[group].arrivals = found[group].iter().copied().map(Some).collect();
+                self.note(self.groups[group].line, NoteKind::Mix(self.title(group), self.mix(group)));
+            } else if is_client {
+                let own_type = if self.types.len() < MAX_TYPES { self.own_type(group) } else { None };
+                self.groups[group].arrivals = vec![own_type.map(|endpoint| self.intern(&endpoint))];
             }
             self.settle(group);
-            if self.kind(group) == Kind::Clients && self.groups[group].arrivals.len() > 1 {
-                let note = NoteKind::Mix(self.title(group), self.mix(group));
-                self.note(self.groups[group].line, note, &[Correction::NoTypes]);
-            }
         }
     }
 
@@ -81,9 +78,9 @@ impl Design {
             if is_restricted && types.is_empty() {
                 let by_service = [Endpoint { name: self.service_of(call.to), is_write: call.is_write }];
                 let endpoints = if call.endpoints.is_empty() { &by_service[..] } else { &call.endpoints };
-                endpoints.iter().for_each(|endpoint| add(&mut types, self.intern(endpoint)));
+                endpoints.iter().for_each(|endpoint| push_unique(&mut types, self.intern(endpoint)));
             }
-            types.iter().for_each(|request_type| add(&mut all, *request_type));
+            types.iter().for_each(|request_type| push_unique(&mut all, *request_type));
             if is_restricted {
                 self.calls[index].types = types;
             }
@@ -116,7 +113,7 @@ impl Design {
         let is_job = self.kind(group) == Kind::Queue;
         for call in self.calls.iter().filter(|call| call.from == group) {
             for arrival in arrivals.iter().filter(|arrival| carries(call, **arrival)) {
-                add(&mut self.groups[call.to].arrivals, if is_job { None } else { *arrival });
+                push_unique(&mut self.groups[call.to].arrivals, if is_job { None } else { *arrival });
             }
         }
     }
@@ -145,7 +142,7 @@ impl Design {
             }
         }
         if is_open && !has_paths && self.groups[group].pools.is_none() && self.is_pool_in_doubt(group) {
-            self.ask(Question::Pools, group, [group; 2], self.groups[group].line, !are_different);
+            self.ask_about(Question::Pools, [group; 2], !are_different);
         }
     }
 
@@ -194,7 +191,7 @@ impl Design {
         let entry = self.calls_of(clients).next()?;
         let mut rivals = self.used_groups().filter(|(_, group)| group.kind == Kind::Clients);
         rivals.find(|(other, _)| !self.callees(*other).eq(self.callees(clients)))?;
-        let namesake = if entry.is_drawn { clients } else { entry.to };
+        let namesake = if entry.source.is_some() { clients } else { entry.to };
         Some(Endpoint { name: self.groups[namesake].name.clone(), is_write: None })
     }
 
@@ -216,11 +213,20 @@ impl Design {
         callees.iter().any(|a| callees.iter().any(|b| is_near(a, b) && self.service_of(*a) != self.service_of(*b)))
     }
 
+    /// Returns whether a group calls several copies of one service and nothing else, as a Kubernetes Service does.
+    pub fn calls_only_copies(&self, group: usize) -> bool {
+        // "A" and "B" have no name in common.
+        let is_named = |call: &Arrow| self.kind(call.to) == Kind::Service && self.groups[call.to].name.len() > 2;
+        let is_copy = |call: &Arrow| self.callees(group).all(|to| self.service_of(to) == self.service_of(call.to));
+        self.callees(group).count() > 1
+            && self.calls_of(group).all(|call| is_named(call) && is_copy(call) && !call.is_fallback)
+    }
+
     /// Returns whether the names of a group's callees and their calls disagree on whether they are replicas.
     fn is_pool_in_doubt(&self, group: usize) -> bool {
         let callees = Vec::from_iter(self.callees(group));
         let stem = |callee: usize| self.groups[callee].name.trim_end_matches(|c: char| c.is_ascii_digit());
-        let drawn = |callee| self.calls_of(callee).filter(|call| call.is_drawn);
+        let drawn = |callee| self.calls_of(callee).filter(|call| call.source.is_some());
         let calls_alike = |callee: &usize| drawn(*callee).map(|call| call.to).eq(drawn(callees[0]).map(|call| call.to));
         match callees.iter().all(calls_alike) {
             true => callees.iter().any(|callee| stem(*callee) != stem(callees[0])),
@@ -231,8 +237,4 @@ impl Design {
 
 fn carries(call: &Arrow, arrival: Option<usize>) -> bool {
     call.types.is_empty() || arrival.is_some_and(|arrival| call.types.contains(&arrival))
-}
-
-fn add<T: PartialEq>(set: &mut Vec<T>, item: T) {
-    set.extend((!set.contains(&item)).then_some(item));
 }

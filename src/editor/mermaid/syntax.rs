@@ -20,6 +20,7 @@ mod tests;
 
 use super::error::{DiagramError, ErrorKind};
 use super::flowchart::{Edge, Flowchart, Heads, MAX_EDGES, Node, Shape, Subgraph};
+use super::push_unique;
 use super::source::Source;
 use label::plain_text;
 use lookahead::{gap, id_at, is_stroke, precedes_target, starts_with_arrow, starts_with_css};
@@ -141,7 +142,7 @@ impl<'a> Parser<'a> {
         self.skip_blanks();
         let title = if self.eat("[") { self.label("]")? } else { plain_text(id) };
         self.skip_while(|c| c != '\n' && c != ';');
-        self.chart.subgraphs.push(Subgraph { id: id.to_owned(), title, parent: self.open, line });
+        self.chart.subgraphs.push(Subgraph { id: id.to_owned(), title, parent: self.open, is_region: None, line });
         self.open = Some(self.chart.subgraphs.len() - 1);
         Ok(())
     }
@@ -193,8 +194,7 @@ impl<'a> Parser<'a> {
     fn nodes(&mut self) -> Result<Vec<usize>, DiagramError> {
         let mut nodes = Vec::new();
         loop {
-            let node = self.node()?;
-            nodes.extend((!nodes.contains(&node)).then_some(node));
+            push_unique(&mut nodes, self.node()?);
             self.skip_blanks();
             if !self.eat("&") {
                 return Ok(nodes);

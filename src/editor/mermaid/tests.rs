@@ -8,7 +8,6 @@ use crate::model::Record;
 use crate::scenario::{Run, Sink};
 use crate::sim::{NodeId, RecordKind, Time};
 
-use super::notes::NoteKind;
 use super::*;
 
 mod background;
@@ -188,8 +187,8 @@ fn labels_and_dots_become_settings_of_the_calls() {
 /// Presses a button of the note that has a text.
 fn corrected(diagram: &Diagram, text: &str, button: &str) -> Diagram {
     let notes = diagram.notes.iter().chain(&diagram.questions).filter(|note| note.kind.to_string().contains(text));
-    let correction = notes.flat_map(|note| &note.corrections).find(|correction| correction.title() == button);
-    diagram.corrected(*correction.expect(button)).expect("valid")
+    let (_, correction) = notes.flat_map(|note| &note.buttons).find(|(text, _)| *text == button).expect(button);
+    diagram.corrected(*correction).expect("valid")
 }
 
 #[test]
@@ -213,8 +212,6 @@ fn one_click_gives_the_other_reading() {
         ["web-a & web-b", "alpha & omega"].map(|ends| flowchart(&format!("users --> lb --> {ends}")));
     assert_eq!(types(corrected(&copies, "lb", "No")), "web-a=web-a; web-b=web-b");
     assert_eq!(types(corrected(&services, "replicas", "Yes")), "");
-    let untyped = corrected(&services, "types", "Use no types");
-    assert_eq!(arrow_settings(&untyped.document, "share"), "alpha=0.5; omega=0.5");
 }
 
 #[test]
@@ -327,7 +324,7 @@ fn an_arrow_to_a_subgraph_reaches_its_first_nodes() {
 #[test]
 fn a_corrected_guess_changes_the_architecture() {
     let diagram = read(REGIONS);
-    let diagram = diagram.corrected(Correction::Kind(1, Kind::Worker)).expect("valid");
+    let diagram = diagram.corrected(Correction::Kind(1, Some(Kind::Worker))).expect("valid");
     let document = diagram.corrected(Correction::Region(1, false)).expect("valid").document;
     assert!(calls(&document).contains("global-load-balancer>queue queue>app-us"), "{}", calls(&document));
     assert_eq!(document.regions.len(), 1);
@@ -494,9 +491,9 @@ proptest! {
         match Diagram::read(&text).expect("a diagram") {
             Ok(diagram) => {
                 prop_assert!(diagram.document.groups.iter().any(|group| group.kind == "generator"), "{text}");
-                let corrections: Vec<_> = diagram.notes.iter().chain(&diagram.questions).flat_map(|note| &note.corrections).collect();
-                if let Some(correction) = corrections.get(pick % corrections.len().max(1)) {
-                    let error = diagram.corrected(**correction).err();
+                let corrections: Vec<_> = diagram.notes.iter().chain(&diagram.questions).flat_map(|note| &note.buttons).collect();
+                if let Some((_, correction)) = corrections.get(pick % corrections.len().max(1)) {
+                    let error = diagram.corrected(*correction).err();
                     prop_assert!(error.as_ref().is_none_or(|error| error.kind == ErrorKind::NoCalls), "{text}: {correction:?} {error:?}");
                 }
             }

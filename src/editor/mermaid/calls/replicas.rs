@@ -1,22 +1,23 @@
 //! Makes replicas of the nodes that a flowchart draws as copies.
 
+use crate::editor::mermaid::corrections::SEPARATE;
 use crate::editor::mermaid::meanings::{Meaning, Meanings};
-use crate::editor::mermaid::roles::primary_of;
+use crate::editor::mermaid::roles::{names_replica, primary_of};
 
-use super::{Arrow, Correction, Design, Flowchart, Group, Guesses, NoteKind};
+use super::{Arrow, Design, Flowchart, Group, Guesses, NoteKind, Question};
 
 impl Design {
     /// Gives the calls of a pool's first replica to the others, if the flowchart draws them only once.
-    pub(super) fn share_calls_among_copies(&mut self, guesses: &Guesses) {
+    pub(super) fn share_calls_among_copies(&mut self) {
         for Arrow { from: proxy, to: copy, line, .. } in self.calls.clone() {
             let first = self.callees(proxy).next().unwrap_or(copy);
             let is_pool = self.kind(proxy).has_routes() && !self.has_different_services(proxy);
             let is_copy = is_pool && self.kind(copy) == self.kind(first) && !self.reachable(first).contains(&copy);
-            let is_bare = self.is_leaf(copy) && guesses.nodes.get(copy).is_some_and(|node| !node.is_declared);
+            let is_bare = self.is_leaf(copy) && !self.groups[copy].is_declared;
             if is_copy && is_bare && !self.is_leaf(first) {
                 let [name, original] = [copy, first].map(|group| self.groups[group].name.clone());
-                self.note(line, NoteKind::SameCalls(name, original), &[]);
-                let shared = self.calls_of(first).map(|call| Arrow { from: copy, is_drawn: false, ..call.clone() });
+                self.note(line, NoteKind::SameCalls(name, original));
+                let shared = self.calls_of(first).map(|call| Arrow { from: copy, source: None, ..call.clone() });
                 self.calls.extend(shared.collect::<Vec<_>>());
             }
         }
@@ -36,13 +37,16 @@ impl Design {
             let link = arrows.iter().find(|arrow| arrow.connects(primary, replica));
             let line = link.map_or(self.groups[replica].line, |arrow| arrow.line);
             let note = NoteKind::Replica(self.title(replica), self.title(primary));
-            self.note(line, note, &[Correction::Separate(replica)]);
+            self.offer(line, note, Some(replica), &[SEPARATE]);
+            if !names_replica(guesses, replica) && Question::IsReplica.answer(&chart.nodes[replica]).is_none() {
+                self.ask_about(Question::IsReplica, [replica, primary], true);
+            }
             let regions_of = |group: &Group| group.regions.iter().cycle().take(group.count as usize).copied().collect();
             let regions: [Vec<usize>; 2] = [primary, replica].map(|end| regions_of(&self.groups[end]));
             let drawn = self.groups[primary].count + self.groups[replica].count;
             let count = drawn.min(self.kind(primary).max_replicas());
             if count < drawn {
-                self.note(line, NoteKind::FewerReplicas(self.title(primary), count), &[]);
+                self.note(line, NoteKind::FewerReplicas(self.title(primary), count));
             }
             self.groups[primary].count = count;
             self.groups[primary].regions = regions.concat().into_iter().take(count as usize).collect();
@@ -57,7 +61,7 @@ impl Design {
                 self.names.push(name.clone());
                 self.groups[primary].name = name;
             }
-            self.groups[replica].is_removed = true;
+            self.groups[replica].is_passive = true;
         }
     }
 }

@@ -99,10 +99,3 @@ pub fn takes_jobs(flowchart: &Flowchart, arrows: &[Arrow], node: usize, kinds: &
     }
     has_jobs
 }
-
-/// Returns whether one of a node's callees is drawn as a fallback, which a load balancer cannot have.
-pub fn has_fallback(flowchart: &Flowchart, arrows: &[Arrow], node: usize) -> bool {
-    let is_spare = |meanings: Meanings| meanings.has_any(&[Meaning::Fallback, Meaning::Backup]);
-    let mut outgoing = arrows.iter().filter(|arrow| arrow.from == node);
-    outgoing.any(|arrow| is_spare(arrow.meanings) || is_spare(role_in(&flowchart.nodes[arrow.to].label)))
-}

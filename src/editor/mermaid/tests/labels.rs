@@ -50,7 +50,7 @@ fn labels_make_queues_and_workers() {
         },
     );
     let diagram = flowchart("users --> api -->|enqueue| MySQL --> worker");
-    assert_eq!(notes(&diagram), [(2, NoteKind::QueueByLabels("MySQL".to_owned()))]);
+    assert_eq!(questions::asked(&diagram), "IsQueue MySQL: true");
 }
 
 /// Returns the settings that labels decide, and in brackets the words that were reported.

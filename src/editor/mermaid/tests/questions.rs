@@ -54,8 +54,8 @@ fn a_click_and_the_printed_label_settle_a_question_alike() {
         assert_eq!(asked(&diagram), expected, "{statements}");
         let note = &diagram.questions[0];
         let NoteKind::Question(question, _, assumed) = note.kind else { unreachable!() };
-        for (answer, click) in [true, false].into_iter().zip(&note.corrections) {
-            let label = question.label(answer);
+        for (answer, (_, click)) in [true, false].into_iter().zip(&note.buttons) {
+            let label = question.labels()[usize::from(!answer)];
             let clicked = diagram.corrected(*click).expect("valid");
             assert!(diagram.warnings()[0].to_string().contains(label), "{statements}");
             assert_eq!(clicked.document, flowchart(&statements.replace('?', label)).document, "{statements}: {label}");
@@ -81,7 +81,7 @@ fn only_consumers_subscribe_to_a_queue() {
 
 #[test]
 fn only_a_cache_is_bypassed() {
-    let diagram = flowchart("users --> api --> Redis --> db").corrected(Correction::Kind(2, Kind::Service));
+    let diagram = flowchart("users --> api --> Redis --> db").corrected(Correction::Kind(2, Some(Kind::Service)));
     assert_eq!(calls(&diagram.expect("valid").document), "users>api api>redis redis>db");
 }
 

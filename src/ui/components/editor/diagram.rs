@@ -62,16 +62,13 @@ pub fn ImportGuesses() -> Html {
         }
     };
     let kinds: Vec<_> = Kind::ALL.iter().map(|kind| kind.preset().title).chain(["No user requests"]).collect();
-    let set_kind: Choice = |node, choice| match Kind::ALL.get(choice) {
-        Some(kind) => Correction::Kind(node, *kind),
-        None => Correction::Passive(node, true),
-    };
+    let set_kind: Choice = |node, choice| Correction::Kind(node, Kind::ALL.get(choice).copied());
     let set_region: Choice = |subgraph, choice| Correction::Region(subgraph, choice == 1);
     let item = |note: &Note, text: String| {
-        let buttons = note.corrections.iter().copied().map(|correction| {
+        let buttons = note.buttons.iter().copied().map(|(text, correction)| {
             let (session, diagram) = (Session::clone(&session), diagram.clone());
             let onclick = move |_| correct(&session, &diagram, correction);
-            html! { <Button text={correction.title()} {onclick} /> }
+            html! { <Button {text} {onclick} /> }
         });
         html! { <li><p>{ lang.text(&text) }</p>{ for buttons }</li> }
     };
