@@ -2,7 +2,7 @@
 
 use super::flowchart::{Edge, Heads};
 use super::meanings::{Meaning, Meanings, tokens};
-use super::words::{append, is_listed, slug};
+use super::words::{is_listed, slug};
 
 /// The segments that many paths share.
 const PATH_PREFIXES: &str = "api v rest";
@@ -123,9 +123,7 @@ impl Arrow {
         self.mode = self.mode.min(other.mode);
         self.is_fallback |= other.is_fallback;
         self.main = self.main.or(other.main);
-        if !other.label.is_empty() {
-            append(&mut self.label, &other.label);
-        }
+        self.label = format!("{} {}", self.label, other.label).trim().to_owned();
         self.meanings.extend(other.meanings);
     }
 }

@@ -37,8 +37,7 @@ pub struct Design {
 
 impl Design {
     pub fn new(flowchart: &Flowchart, guesses: &Guesses) -> Design {
-        let mut design = Design::default();
-        design.names.extend(guesses.subgraphs.iter().map(|region| region.name.clone()));
+        let mut design = Design { names: guesses.regions.clone(), ..Design::default() };
         for node in 0..guesses.nodes.len() {
             design.add_node(flowchart, guesses, node);
         }
@@ -80,7 +79,7 @@ impl Design {
         if let (Some(note), false) = (note, guess.is_passive) {
             self.note(line, note);
         }
-        let regions = Vec::from_iter(flowchart.subgraphs_of(node).find(|around| guesses.subgraphs[*around].is_region));
+        let regions = Vec::from_iter(flowchart.subgraphs_of(node).find(|outer| flowchart.subgraphs[*outer].is_region));
         let pools = Question::Pools.answer(&flowchart.nodes[node]);
         self.names.push(guess.name.clone());
         self.groups.push(Group { count, regions, pools, line, ..guess });

@@ -36,7 +36,7 @@ impl Diagram {
             Correction::Kind(node, Some(kind)) => {
                 flowchart.nodes[node].classes.extend([kind.preset().kind, "traffic"].map(str::to_owned));
             }
-            Correction::Region(subgraph, is_region) => flowchart.subgraphs[subgraph].is_region = Some(is_region),
+            Correction::Region(subgraph, is_region) => flowchart.subgraphs[subgraph].is_region = is_region,
         }
         Diagram::build(flowchart)
     }

@@ -1,6 +1,6 @@
 //! Reads the number of replicas from a node's label.
 
-use super::words::{before, fold_accents, has_word, is_listed, split, starts_with_digit};
+use super::words::{before, fold_accents, has_word, is_listed, rewrite, split, starts_with_digit};
 
 /// The replicas of a label that only says that there are several.
 pub const SEVERAL: u32 = 3;
@@ -9,8 +9,6 @@ const NOT_COUNTS: [&str; 6] = ["x11", "x64", "x86", "x264", "x265", "x509"];
 const NUMBER_WORDS: &str = "one two three four five six seven eight nine ten eleven twelve";
 const SEVERAL_WORDS: &str = "multiple several many dozen hundred thousand 複数 多台";
 const REPLICA_WORDS: &str = "replica instance instancia pod node server worker consumer broker container task copies";
-/// The counters of Chinese, Japanese and Korean, which follow a number without a space.
-const COUNTERS: [&str; 5] = ["台", "个", "個", "副本", "대"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Count {
@@ -54,26 +52,13 @@ pub fn replicas(label: &str) -> Option<Count> {
 
 /// Returns a label in lowercase, with an "x" for each way to write "times" and a comma between its phrases.
 fn normalize(label: &str) -> String {
-    let mut label = fold_accents(&label.to_lowercase());
-    for counter in COUNTERS {
-        label = label.replace(counter, " replicas ");
-    }
-    for key in ["replicas:", "replicas=", "instances:", "instances=", "pods:"] {
-        label = label.replace(key, ",×");
-    }
-    let mut text = String::new();
-    for (index, c) in label.char_indices() {
-        let is_digit = |index: usize| label.as_bytes().get(index).is_some_and(u8::is_ascii_digit);
-        match c {
-            ',' if is_digit(index.wrapping_sub(1)) && is_digit(index + 1) && is_digit(index + 3) => {}
-            // "About" and "more than", as opposed to the range "2~5".
-            '~' | '>' if !is_digit(index.wrapping_sub(1)) => {}
-            '×' => text += " x ",
-            '(' | ')' | ',' | ':' | '（' | '）' | '\n' => text += " , ",
-            _ => text.push(c),
-        }
-    }
-    text
+    // The counters of Chinese, Japanese and Korean follow a number without a space.
+    let text = rewrite(&fold_accents(&label.to_lowercase()), "台|个|個|副本|대", " replicas ");
+    let text = rewrite(&text, "(replicas|instances|pods)[:=]", ",×");
+    let text = rewrite(&text, r"(\d),(\d\d)\B", "$1$2");
+    // "About" and "more than", as opposed to the range "2~5".
+    let text = rewrite(&text, r"(^|\D)[~>]+", "$1");
+    rewrite(&text, "[(),:（）\n]", " , ").replace('×', " x ")
 }
 
 /// Reads a number of any size, such as "3", "x3", "3x", "10k", "three" or "3-10".

@@ -4,6 +4,10 @@ use super::error::{DiagramError, ErrorKind};
 
 /// A scenario has at most 256 links, but replies and repeated arrows do not become links.
 pub const MAX_EDGES: usize = 512;
+/// A subgraph whose title has one of these is a region, unless the user corrects that.
+pub const REGION_WORDS: &str = "region datacenter datacentre us usa eu uk ap apac emea asia europe america australia east west \
+                                eastus westus westeurope northeurope virginia ohio oregon ireland frankfurt london tokyo \
+                                singapore sydney mumbai";
 
 /// The shapes that suggest a kind of component.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,8 +67,7 @@ pub struct Subgraph {
     pub id: String,
     pub title: String,
     pub parent: Option<usize>,
-    /// Known once the user has decided.
-    pub is_region: Option<bool>,
+    pub is_region: bool,
     pub line: usize,
 }
 

@@ -1,4 +1,4 @@
-//! Infers what a flowchart leaves unsaid: each node's kind, name and replicas, and which subgraphs are regions.
+//! Infers what a flowchart leaves unsaid: each node's kind and name, and whether requests pass through it.
 
 use super::arrows::{Arrow, Direction};
 use super::flowchart::{Flowchart, Node};
@@ -17,9 +17,6 @@ const PASSIVE_WORDS: &str = "prometheus grafana loki tempo jaeger zipkin kibana 
                              metric trace tracing exporter zookeeper etcd patroni autoscaler hpa configmap argo argocd jenkins \
                              terraform velero flagd dlq zk elk efk splunk logging secret control_plane dead_letter 监控 監視 仲裁";
 const TOOLING_WORDS: &str = "observability monitoring telemetry control_plane dead_letter";
-const REGION_WORDS: &str = "region datacenter datacentre us usa eu uk ap apac emea asia europe america australia east west \
-                            eastus westus westeurope northeurope virginia ohio oregon ireland frankfurt london tokyo \
-                            singapore sydney mumbai";
 
 /// A node with what was guessed about it. A design completes it, and adds further groups.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -44,18 +41,10 @@ pub struct Group {
     pub pools: Option<bool>,
     /// Whether it got clients although the flowchart shows its users elsewhere.
     pub is_side_entry: bool,
-    /// Whether it passes on requests, all of which are writes or only feed queues.
+    /// Whether it passes on requests, all of which are writes.
     pub only_writes: bool,
     /// The indices of the types that reach it. `None` stands for the requests without a type, such as a worker's.
     pub arrivals: Vec<Option<usize>>,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct SubgraphGuess {
-    pub title: String,
-    /// Its name as a region.
-    pub name: String,
-    pub is_region: bool,
 }
 
 /// One guess for each node, edge and subgraph of a flowchart, in its order.
@@ -63,7 +52,8 @@ pub struct SubgraphGuess {
 pub struct Guesses {
     pub nodes: Vec<Group>,
     pub arrows: Vec<Arrow>,
-    pub subgraphs: Vec<SubgraphGuess>,
+    /// The name of each subgraph as a region.
+    pub regions: Vec<String>,
 }
 
 impl Guesses {
@@ -103,12 +93,10 @@ impl Guesses {
             Group { title, name, kind, is_declared, role, is_passive, is_directory, ..Group::default() }
         });
         let nodes = nodes.collect();
-        let subgraphs = flowchart.subgraphs.iter().map(|subgraph| {
-            let is_region = subgraph.is_region.unwrap_or_else(|| has_word(&subgraph.title, REGION_WORDS));
-            let name = unique_name(&[subgraph.title.trim_start_matches("Region "), &subgraph.id, "region"], &mut names);
-            SubgraphGuess { title: subgraph.title.replace('\n', " "), name, is_region }
+        let regions = flowchart.subgraphs.iter().map(|subgraph| {
+            unique_name(&[subgraph.title.trim_start_matches("Region "), &subgraph.id, "region"], &mut names)
         });
-        let mut guesses = Guesses { nodes, arrows, subgraphs: subgraphs.collect() };
+        let mut guesses = Guesses { nodes, arrows, regions: regions.collect() };
         roles::assign(flowchart, &mut guesses);
         guesses
     }

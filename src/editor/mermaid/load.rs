@@ -12,6 +12,8 @@ use super::REGION_ROUND_TRIP;
 use super::arrows::Arrow;
 use super::calls::Design;
 use super::kinds::Kind;
+use super::routes::carries;
+use super::settings::requests;
 
 /// The rate of the palette's clients, in requests per second.
 const MAX_RATE: f64 = 100.0;
@@ -50,21 +52,18 @@ pub fn sustainable_load(design: &Design) -> Load {
     let presets: Vec<_> = groups.iter().map(|group| new_group("", group.kind.preset())).collect();
     let mean_service = |preset| path::get(preset, "service.exponential.mean").and_then(|mean| schema::read(mean).ok());
     let service_times: Vec<f64> = presets.iter().map(|preset| mean_service(preset).map_or(0.0, seconds)).collect();
-    let has_writers = design.calls.iter().any(|call| groups[call.from].only_writes);
-    let writes = if has_writers { 1.0 } else { WRITE_FRACTION };
-    let fraction = |call: &Arrow| design.fraction(call).unwrap_or_else(|| share(design, call, writes));
 
     // The requests that reach each group for a rate of 1, and its response time.
     let order: Vec<&Arrow> = design.callers_first().into_iter().flat_map(|group| design.calls_of(group)).collect();
     let mut arrivals: Vec<f64> =
         groups.iter().map(|group| if group.kind == Kind::Clients { f64::from(group.count) } else { 0.0 }).collect();
     for call in &order {
-        arrivals[call.to] += arrivals[call.from] * fraction(call);
+        arrivals[call.to] += arrivals[call.from] * fraction(design, call);
     }
     let mut times = service_times.clone();
     for call in order.into_iter().rev().filter(|call| design.kind(call.from) != Kind::Queue) {
         let wait = lookup_timeout(design, call).unwrap_or(round_trip(design, call));
-        times[call.from] += fraction(call) * (seconds(wait) + times[call.to]);
+        times[call.from] += fraction(design, call) * (seconds(wait) + times[call.to]);
     }
 
     let limits = groups.iter().enumerate().filter(|(index, _)| service_times[*index] > 0.0).map(|(index, group)| {
@@ -82,19 +81,24 @@ pub fn sustainable_load(design: &Design) -> Load {
     Load { rate: (libm::floor(rate / step) * step).max(1.0), timeouts: design.calls.iter().map(timeout).collect() }
 }
 
-/// Returns the fraction of a caller's requests that go to a callee.
-fn share(design: &Design, &Arrow { from, to, .. }: &Arrow, writes: f64) -> f64 {
-    let is_local = |callee: &usize| design.groups[*callee].regions == design.groups[from].regions;
-    match (design.kind(from), design.kind(to)) {
-        (Kind::Service | Kind::External, Kind::Queue) if !design.groups[from].is_side_entry => writes,
-        (caller, _) if caller.has_call_settings() => 1.0,
-        // Every consumer group gets every record.
-        _ if design.groups[from].kind == Kind::Log => 1.0,
-        _ if design.balances_across_regions(from) && is_local(&to) => {
-            1.0 / design.callees(from).filter(is_local).count() as f64
-        }
-        _ => 1.0 / design.callees(from).count() as f64,
+/// Returns the fraction of its caller's requests that makes a call.
+fn fraction(design: &Design, call: &Arrow) -> f64 {
+    let caller = &design.groups[call.from];
+    let is_local = |call: &Arrow| design.groups[call.to].regions == caller.regions;
+    let stays_local = design.balances_across_regions(call.from) && is_local(call) && call.share.is_none();
+    // A service makes all its calls, and every consumer group gets every record.
+    let chooses = !caller.kind.has_call_settings() && caller.kind != Kind::Log;
+    let share = |call: &Arrow| call.share.unwrap_or(1.0);
+    let mut carried = 0.0;
+    for arrival in caller.arrivals.iter().filter(|arrival| carries(call, **arrival) && share(call) > 0.0) {
+        let is_rival = |other: &&Arrow| carries(other, *arrival) && (!stays_local || is_local(other));
+        let shares = if chooses { design.calls_of(call.from).filter(is_rival).map(share).sum() } else { 1.0 };
+        carried += design.weight(*arrival) * share(call) / shares;
     }
+    let is_job = matches!(caller.kind, Kind::Service | Kind::External) && design.kind(call.to) == Kind::Queue;
+    let has_writers = design.calls.iter().any(|call| design.groups[call.from].only_writes);
+    let selected = if is_job && !has_writers && requests(design, call).is_none() { WRITE_FRACTION } else { 1.0 };
+    selected * carried / caller.arrivals.iter().map(|arrival| design.weight(*arrival)).sum::<f64>().max(1.0)
 }
 
 fn seconds(duration: Micros) -> f64 {

@@ -1,6 +1,6 @@
 //! The meanings of the words in a label. Each word is read on its own, so that no word hides another.
 
-use super::words::{append, before, fold_accents, has_word, is_listed, split, starts_with_digit, words};
+use super::words::{before, fold_accents, has_word, is_listed, split, starts_with_digit, words};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Meaning {
@@ -200,7 +200,7 @@ fn push_word(terms: &mut Vec<Term>, word: String) {
             meanings.add_if(is_negated && own.has(other), &[one]);
         }
         if is_negated || !meanings.is_empty() {
-            append(&mut previous.text, &word);
+            previous.text = format!("{} {word}", previous.text);
             previous.meanings = meanings;
             return;
         }

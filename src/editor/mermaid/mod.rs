@@ -50,6 +50,7 @@ use super::path;
 use super::regions::{LOCAL_ROUND_TRIP, REGION_ROUND_TRIP};
 use super::start::empty_design;
 use calls::Design;
+#[cfg(any(test, target_arch = "wasm32"))]
 pub(crate) use corrections::Correction;
 pub(crate) use error::DiagramError;
 use error::ErrorKind;
@@ -65,7 +66,7 @@ const MAX_TITLE_CHARS: usize = 80;
 /// A flowchart, what was guessed about it, and the architecture that results.
 #[cfg_attr(not(target_arch = "wasm32"), allow(dead_code, reason = "only the page corrects guesses"))]
 pub(crate) struct Diagram {
-    flowchart: Flowchart,
+    pub flowchart: Flowchart,
     pub guesses: Guesses,
     /// Where the architecture differs from the flowchart.
     pub notes: Vec<Note>,
@@ -139,7 +140,7 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
             path::set(&mut fields, "title", title(&group.title));
         }
         for region in &group.regions {
-            path::push(&mut fields, "zones", text(&guesses.subgraphs[*region].name));
+            path::push(&mut fields, "zones", text(&guesses.regions[*region]));
         }
         if group.kind == Kind::Clients {
             path::set(&mut fields, "config.rate", load.rate.to_tree());
@@ -156,10 +157,10 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
         path::push(&mut tree, "groups", fields);
     }
     let is_used = |region: &usize| design.used_groups().any(|(_, group)| group.regions.contains(region));
-    let regions: Vec<usize> = (0..guesses.subgraphs.len()).filter(is_used).collect();
+    let regions: Vec<usize> = (0..guesses.regions.len()).filter(is_used).collect();
     for region in &regions {
         let round_trip = |other| if other == region { LOCAL_ROUND_TRIP } else { REGION_ROUND_TRIP }.to_tree();
-        let mut fields = vec![("name".into(), text(&guesses.subgraphs[*region].name))];
+        let mut fields = vec![("name".into(), text(&guesses.regions[*region]))];
         fields.push(("round_trip".into(), Tree::List(regions.iter().map(round_trip).collect())));
         path::push(&mut tree, "regions", Tree::Fields(fields));
     }

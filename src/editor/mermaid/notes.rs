@@ -1,7 +1,5 @@
 //! What an import has guessed, changed or not understood.
 
-use std::fmt;
-
 use crate::scenario::{Problem, ProblemKind};
 
 use super::corrections::Correction;
@@ -36,74 +34,52 @@ impl Note {
 }
 
 /// The texts are titles: the two ends of an arrow as drawn, or one node. A number is the replicas that a node got.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum NoteKind {
-    /// With the answer that was assumed.
+    #[error("{}", Question::with_assumption(*.0, .1, *.2))]
     Question(Question, [String; 2], bool),
+    #[error("{}", tr!("{} → {} was dropped, because every call already has a reply", .0, .1))]
     Reply(String, String),
+    #[error("{}", tr!("{} → {} was dropped, because the calls would form a cycle", .0, .1))]
     Cycle(String, String),
+    #[error("{}", tr!("{} → {} was dropped: {}", .0, .1, .2))]
     Impossible(String, String, &'static str),
-    Reversed(String, String),
-    /// A database, and the writer that stands in for its change stream.
-    Changes(String, String),
-    /// The caller and the callee that were chosen for a line with two heads or none.
-    Directed(String, String),
-    /// The replica and its primary.
-    Replica(String, String),
-    AddedWorker(String),
-    AddedQueue(String),
-    AddedClients(String),
-    Unconnected(String),
-    /// A node or an arrow.
-    Passive(String),
-    /// The caller, the callee and the words of the label that are unknown or changed no setting.
-    IgnoredWords(String, String, String),
-    /// The caller, the fallback and the callee that it stands in for.
-    Fallback(String, String, String),
-    /// The caller, and a callee that is drawn as a fallback but is called like any other.
-    NoFallback(String, String),
-    Optional(String, String),
-    /// The clients and their mix.
-    Mix(String, String),
-    SameCalls(String, String),
-    Moved(String, String),
+    #[error("{}", tr!("{} has no number of replicas, and got {}", .0, .1))]
     SeveralReplicas(String, u32),
-    FewerReplicas(String, u32),
+    #[error("{}", tr!("{} → {} was turned around", .0, .1))]
+    Reversed(String, String),
+    #[error("{}", tr!("the changes of {} are modeled as calls from {}", .0, .1))]
+    Changes(String, String),
+    #[error("{}", tr!("the line has no single direction, and became {} → {}", .0, .1))]
+    Directed(String, String),
+    #[error("{}", tr!("{} became a read replica of {}", .0, .1))]
+    Replica(String, String),
+    #[error("{}", tr!("a worker was added to take the jobs of {}", .0))]
+    AddedWorker(String),
+    #[error("{}", tr!("a queue was added in front of {}", .0))]
+    AddedQueue(String),
+    #[error("{}", tr!("clients were added in front of {}", .0))]
+    AddedClients(String),
+    #[error("{}", tr!("{} was left out, because it has no call", .0))]
+    Unconnected(String),
+    #[error("{}", tr!("{} was left out, because it carries no user requests", .0))]
+    Passive(String),
+    #[error("{}", tr!("“{}” on {} → {} was not understood, or has no effect there", .2, .0, .1))]
+    IgnoredWords(String, String, String),
+    #[error("{}", tr!("{} calls {} only if {} fails; the call to {} got a circuit breaker", .0, .1, .2, .2))]
+    Fallback(String, String, String),
+    #[error("{}", tr!("{} did not become a fallback: {} calls it even while nothing fails", .1, .0))]
+    NoFallback(String, String),
+    #[error("{}", tr!("the number of replicas of {} was not understood, and became 1", .0))]
     UnclearCount(String),
-}
-
-impl fmt::Display for NoteKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        use NoteKind::*;
-        f.write_str(&match self {
-            Question(question, [from, to], true) => tr!("{} Assumed: yes.", question.wording(from, to).1),
-            Question(question, [from, to], false) => tr!("{} Assumed: no.", question.wording(from, to).1),
-            Reply(from, to) => tr!("{from} → {to} was dropped, because every call already has a reply"),
-            Cycle(from, to) => tr!("{from} → {to} was dropped, because the calls would form a cycle"),
-            Impossible(from, to, reason) => tr!("{from} → {to} was dropped: {reason}"),
-            SeveralReplicas(title, count) => tr!("{title} has no number of replicas, and got {count}"),
-            Reversed(from, to) => tr!("{from} → {to} was turned around"),
-            Changes(store, writer) => tr!("the changes of {store} are modeled as calls from {writer}"),
-            Directed(from, to) => tr!("the line has no single direction, and became {from} → {to}"),
-            Replica(replica, primary) => tr!("{replica} became a read replica of {primary}"),
-            AddedWorker(queue) => tr!("a worker was added to take the jobs of {queue}"),
-            AddedQueue(worker) => tr!("a queue was added in front of {worker}"),
-            AddedClients(entry) => tr!("clients were added in front of {entry}"),
-            Unconnected(title) => tr!("{title} was left out, because it has no call"),
-            Passive(title) => tr!("{title} was left out, because it carries no user requests"),
-            IgnoredWords(from, to, words) => {
-                tr!("“{words}” on {from} → {to} was not understood, or has no effect there")
-            }
-            Fallback(from, to, main) => {
-                tr!("{from} calls {to} only if {main} fails; the call to {main} got a circuit breaker")
-            }
-            NoFallback(from, to) => tr!("{to} did not become a fallback: {from} calls it even while nothing fails"),
-            UnclearCount(title) => tr!("the number of replicas of {title} was not understood, and became 1"),
-            Optional(from, to) => tr!("{from} → {to} is optional, and got a circuit breaker"),
-            Mix(clients, mix) => tr!("the request types of {clients} were guessed: {mix}"),
-            Moved(proxy, callee) => tr!("the services behind {proxy} call {callee} in its place"),
-            SameCalls(copy, first) => tr!("{copy} got the same calls as {first}"),
-            FewerReplicas(title, count) => tr!("{title} has only {count} replicas, which is the limit"),
-        })
-    }
+    #[error("{}", tr!("{} → {} is optional, and got a circuit breaker", .0, .1))]
+    Optional(String, String),
+    #[error("{}", tr!("the request types of {} were guessed: {}", .0, .1))]
+    Mix(String, String),
+    #[error("{}", tr!("the services behind {} call {} in its place", .0, .1))]
+    Moved(String, String),
+    #[error("{}", tr!("{} got the same calls as {}", .0, .1))]
+    SameCalls(String, String),
+    #[error("{}", tr!("{} has only {} replicas, which is the limit", .0, .1))]
+    FewerReplicas(String, u32),
 }

@@ -35,7 +35,7 @@ pub enum Question {
 
 impl Question {
     /// Returns the labels for yes and for no, and the question.
-    pub(super) fn wording(self, from: &str, to: &str) -> ([&'static str; 2], String) {
+    fn wording(self, from: &str, to: &str) -> ([&'static str; 2], String) {
         use Question::*;
         match self {
             HasTraffic => ([":::traffic", ":::no-traffic"], tr!("Does any request or job pass through {from}?")),
@@ -55,6 +55,11 @@ impl Question {
             Reverses => (["reversed", "as drawn"], tr!("Do requests go from {to} to {from}?")),
             TakesOver => (["fallback", "optional"], tr!("Can {to} take over when {from} fails?")),
         }
+    }
+
+    pub(super) fn with_assumption(self, [from, to]: &[String; 2], assumed: bool) -> String {
+        let (_, question) = self.wording(from, to);
+        if assumed { tr!("{} Assumed: yes.", question) } else { tr!("{} Assumed: no.", question) }
     }
 
     /// Returns the labels of an arrow, or the `:::class` of a node, for yes and for no.

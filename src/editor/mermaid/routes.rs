@@ -6,7 +6,7 @@
 use crate::common::calls::service_name;
 use crate::common::request_type::MAX_TYPES;
 
-use super::arrows::{Arrow, Endpoint, Mode};
+use super::arrows::{Arrow, Endpoint};
 use super::calls::Design;
 use super::kinds::Kind;
 use super::meanings::Meaning;
@@ -22,21 +22,16 @@ impl Design {
     pub fn route(&mut self) {
         let order = self.callers_first();
         let mut found: Vec<Vec<usize>> = vec![Vec::new(); self.groups.len()];
-        let mut only_enqueues = vec![false; self.groups.len()];
         for group in order.iter().rev().copied() {
+            // A job has no type.
             if self.kind(group) == Kind::Queue {
-                only_enqueues[group] = true;
                 continue;
             }
             found[group] = self.assign_types(group, &found);
-            let is_awaited = |call: &&Arrow| call.mode == Mode::Required || only_enqueues[call.to];
-            let awaited: Vec<&Arrow> = self.calls_of(group).filter(is_awaited).collect();
-            only_enqueues[group] = !awaited.is_empty() && awaited.iter().all(|call| only_enqueues[call.to]);
             let is_write = |call: &Arrow| {
                 let writes = call.meanings.has_any(&[Meaning::Write, Meaning::WriteMethod]);
                 let reads = call.meanings.has_any(&[Meaning::Read, Meaning::Query]);
-                !reads
-                    && (writes || self.groups[call.to].only_writes || call.source.is_none() && only_enqueues[call.to])
+                !reads && (writes || self.groups[call.to].only_writes)
             };
             let only_posts = self.calls_of(group).map(|call| call.meanings.has(Meaning::WriteMethod)).eq([true]);
             let passes_on = self.kind(group).has_routes() || only_posts;
@@ -146,7 +141,7 @@ impl Design {
         }
     }
 
-    fn weight(&self, arrival: Option<usize>) -> f64 {
+    pub fn weight(&self, arrival: Option<usize>) -> f64 {
         if arrival.is_some_and(|arrival| self.types[arrival].is_write == Some(true)) { 1.0 } else { READS_PER_WRITE }
     }
 
@@ -165,25 +160,6 @@ impl Design {
             Endpoint { name, .. } => name.clone(),
         };
         arrivals.iter().flatten().map(entry).collect::<Vec<_>>().join(", ")
-    }
-
-    /// Returns the fraction of its caller's requests that makes a call, if types or shares decide that.
-    pub fn fraction(&self, call: &Arrow) -> Option<f64> {
-        let is_router = self.kind(call.from).has_routes();
-        let rivals = if is_router { self.calls_of(call.from).collect() } else { vec![call] };
-        if rivals.iter().all(|rival| rival.types.is_empty() && rival.share.is_none()) {
-            return None;
-        }
-        let share = |call: &&Arrow| call.share.unwrap_or(1.0);
-        let (mut carried, mut total) = (0.0, 0.0);
-        for arrival in &self.groups[call.from].arrivals {
-            let shares: f64 = rivals.iter().filter(|rival| carries(rival, *arrival)).map(share).sum();
-            if carries(call, *arrival) && shares > 0.0 {
-                carried += self.weight(*arrival) * share(&call) / if is_router { shares } else { 1.0 };
-            }
-            total += self.weight(*arrival);
-        }
-        Some(carried / f64::max(total, 1.0))
     }
 
     /// Returns the type that sets the requests of some clients apart from those that enter the design elsewhere.
@@ -235,6 +211,6 @@ impl Design {
     }
 }
 
-fn carries(call: &Arrow, arrival: Option<usize>) -> bool {
+pub fn carries(call: &Arrow, arrival: Option<usize>) -> bool {
     call.types.is_empty() || arrival.is_some_and(|arrival| call.types.contains(&arrival))
 }

@@ -14,7 +14,7 @@ use super::corrections::{MAKE_ASYNCHRONOUS, MAKE_OPTIONAL, REMOVE, REQUIRE};
 use super::kinds::Kind;
 use super::meanings::{Meaning, Meanings, terms};
 use super::notes::NoteKind;
-use super::words::{append, has_word};
+use super::words::has_word;
 
 /// The failures in a row that open the circuit breaker of a call that a request can do without. Otherwise, every
 /// request would hold a thread for the whole timeout, and the caller would run out of threads.
@@ -36,7 +36,7 @@ pub fn settle(design: &mut Design) {
 }
 
 /// Returns the requests that make a call, unless the palette's choice fits.
-fn requests(design: &Design, call: &Arrow) -> Option<&'static str> {
+pub fn requests(design: &Design, call: &Arrow) -> Option<&'static str> {
     let caller = design.kind(call.from);
     let has_cache = design.callees(call.from).any(|callee| design.kind(callee) == Kind::Cache);
     if !caller.has_call_settings() || design.kind(call.to) == Kind::Cache && call.main.is_none() {
@@ -45,7 +45,10 @@ fn requests(design: &Design, call: &Arrow) -> Option<&'static str> {
         Some("cache-misses")
     } else if design.kind(call.to) == Kind::Queue {
         let is_selected = !call.types.is_empty() || call.share.is_some() || call.main.is_some();
-        (is_selected || design.groups[call.from].is_side_entry).then_some("all")
+        let is_work = |other: &Arrow| other.mode == Mode::Required && design.kind(other.to) != Kind::Queue;
+        let only_enqueues = caller != Kind::Worker && !design.calls_of(call.from).any(is_work);
+        (is_selected || only_enqueues && call.is_write.is_none() || design.groups[call.from].is_side_entry)
+            .then_some("all")
     } else if call.is_write? {
         Some("writes")
     } else {
@@ -139,14 +142,14 @@ fn effective_meanings(design: &Design, call: &Arrow) -> Meanings {
 /// Returns the words of a call's label that have no effective meaning and name neither of its ends.
 fn ignored_words(design: &Design, call: &Arrow, effective: Meanings) -> String {
     let titles = [call.from, call.to, call.main.unwrap_or(call.to)].map(|end| design.title(end)).join(" ");
-    let mut words = String::new();
+    let mut words = Vec::new();
     let mut has_effect = !call.endpoints.is_empty();
     for term in terms(&call.label) {
         if term.meanings.overlaps(effective) {
             has_effect |= !term.meanings.has_any(&[Meaning::Filler, Meaning::Condition]);
         } else if !term.meanings.is_empty() || !has_word(&titles, &term.text) {
-            append(&mut words, &term.text);
+            words.push(term.text);
         }
     }
-    if words.is_empty() || has_effect { words } else { call.label.clone() }
+    if words.is_empty() || has_effect { words.join(" ") } else { call.label.clone() }
 }

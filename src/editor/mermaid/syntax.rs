@@ -19,9 +19,10 @@ mod lookahead;
 mod tests;
 
 use super::error::{DiagramError, ErrorKind};
-use super::flowchart::{Edge, Flowchart, Heads, MAX_EDGES, Node, Shape, Subgraph};
+use super::flowchart::{Edge, Flowchart, Heads, MAX_EDGES, Node, REGION_WORDS, Shape, Subgraph};
 use super::push_unique;
 use super::source::Source;
+use super::words::has_word;
 use label::plain_text;
 use lookahead::{gap, id_at, is_stroke, precedes_target, starts_with_arrow, starts_with_css};
 
@@ -142,7 +143,8 @@ impl<'a> Parser<'a> {
         self.skip_blanks();
         let title = if self.eat("[") { self.label("]")? } else { plain_text(id) };
         self.skip_while(|c| c != '\n' && c != ';');
-        self.chart.subgraphs.push(Subgraph { id: id.to_owned(), title, parent: self.open, is_region: None, line });
+        let is_region = has_word(&title, REGION_WORDS);
+        self.chart.subgraphs.push(Subgraph { id: id.to_owned(), title, parent: self.open, is_region, line });
         self.open = Some(self.chart.subgraphs.len() - 1);
         Ok(())
     }

@@ -1,5 +1,7 @@
 //! Looks for the words of a label in lists, and makes names from labels.
 
+use regex_lite::{Regex, Replacer};
+
 /// The maximum length of a name that is made from a label.
 const MAX_NAME_CHARS: usize = 24;
 /// Products whose capitals do not start words.
@@ -16,6 +18,11 @@ pub fn fold_accents(text: &str) -> String {
     text.chars().map(fold).collect()
 }
 
+/// Replaces every match of a regular expression.
+pub fn rewrite(text: &str, pattern: &str, replacement: impl Replacer) -> String {
+    Regex::new(pattern).expect("a valid pattern").replace_all(text, replacement).into_owned()
+}
+
 /// Returns a text up to the first of some characters.
 pub fn before<'a>(text: &'a str, separators: &str) -> &'a str {
     &text[..text.find(|c| separators.contains(c)).unwrap_or(text.len())]
@@ -28,14 +35,6 @@ pub fn split<'a>(text: &'a str, separators: &str) -> Vec<&'a str> {
 
 pub fn starts_with_digit(text: &str) -> bool {
     text.as_bytes().first().is_some_and(u8::is_ascii_digit)
-}
-
-/// Adds a word to a text, after a space unless it is the first.
-pub fn append(text: &mut String, word: &str) {
-    if !text.is_empty() {
-        text.push(' ');
-    }
-    text.push_str(word);
 }
 
 /// Splits a text into lowercase words, also at the capitals of `camelCase`.
@@ -77,9 +76,7 @@ pub fn is_listed(list: &str, word: &str) -> bool {
 /// Returns the name for a label, without its port, its count and what it has in parentheses.
 pub fn slug(text: &str) -> String {
     let mut name = String::new();
-    let text = before(text, "(×");
-    let is_port = |(index, _): &(usize, &str)| starts_with_digit(&text[index + 1..]);
-    for word in words(&text[..text.match_indices(':').find(is_port).map_or(text.len(), |(index, _)| index)]) {
+    for word in words(&rewrite(text, r"(?s)([(×]|:\d).*", "")) {
         // A hyphen and a number would be the name of another group's node.
         let is_number = starts_with_digit(&word);
         let is_count = word.strip_prefix('x').is_some_and(|rest| rest.parse::<u32>().is_ok());

@@ -280,6 +280,7 @@ mod tests {
             assert_eq!(captions.join("; "), format!("The server crashes; {loss}{retry}"));
         }
     }
+
     #[test]
     fn a_failed_attempt_names_only_the_goals_that_it_missed() {
         let mut player = Player::from_link("1~lease.step~6.end", true).expect("a valid link");

@@ -184,3 +184,9 @@ fn no_request_waits_for_a_sink_of_a_service() {
     let served = flowchart("users --> lb --> shop & Analytics\nAnalytics --> db");
     assert_eq!(calls(&served.document), "users>lb lb>shop lb>analytics analytics>db");
 }
+
+#[test]
+fn the_callee_of_a_fallback_needs_no_note() {
+    let diagram = flowchart("users --> api --> Stripe\napi -->|fallback| adapter --> p[Fallback provider]");
+    assert_eq!(count_notes(&diagram, |note| matches!(note, NoteKind::NoFallback(..))), 0);
+}

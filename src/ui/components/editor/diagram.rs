@@ -90,7 +90,7 @@ pub fn ImportGuesses() -> Html {
             for (index, node) in diagram.guesses.nodes.iter().enumerate() {
                 { row(&node.title, &kinds, if node.is_passive { Kind::ALL.len() } else { node.kind as usize }, index, set_kind) }
             }
-            for (index, subgraph) in diagram.guesses.subgraphs.iter().enumerate() {
+            for (index, subgraph) in diagram.flowchart.subgraphs.iter().enumerate() {
                 { row(&subgraph.title, &["Not a region", "Region"], subgraph.is_region.into(), index, set_region) }
             }
         </details>
