@@ -238,6 +238,9 @@ impl Design {
         };
         let (caller, callee) = if is_reversed { (to, from) } else { (from, to) };
         if self.reachable(callee).contains(&caller) {
+            if is_open && from != to {
+                self.ask(Question::KeepsInCycle, arrow, false);
+            }
             return self.offer(line, NoteKind::Cycle(drawn.0, drawn.1), source, &[KEEP_ARROW]);
         }
         let first_new = self.calls.len();
@@ -261,7 +264,8 @@ impl Design {
 
     /// Adds a call, through a new worker or queue if it needs one.
     fn connect(&mut self, from: usize, to: usize, line: usize) -> Result<(), &'static str> {
-        if self.has_call(from, to) {
+        let is_relay = |call: &Arrow| self.groups[call.to].is_added && self.has_call(call.to, to);
+        if self.has_call(from, to) || self.calls_of(from).any(is_relay) {
             return Ok(());
         }
         let added_queue = self.calls.iter().find(|call| call.to == to && call.source.is_none());
@@ -324,7 +328,7 @@ impl Design {
         let name = unique_name(&[kind.preset().name], &mut self.names);
         let regions = self.groups[neighbor].regions.iter().take(1).copied().collect();
         let (title, count) = (name.clone(), default_count(kind));
-        self.groups.push(Group { title, name, kind, count, regions, line, ..Group::default() });
+        self.groups.push(Group { title, name, kind, count, regions, line, is_added: true, ..Group::default() });
         self.groups.len() - 1
     }
 

@@ -28,6 +28,7 @@ pub struct Group {
     pub kind: Kind,
     /// Whether a class has chosen its kind.
     pub is_declared: bool,
+    pub is_added: bool,
     pub count: u32,
     /// The subgraph of each replica's region, round-robin.
     pub regions: Vec<usize>,

@@ -72,7 +72,7 @@ const NOUNS: &[(Kind, &str)] = &[
     (Kind::Service, "lambda 服务 サービス 서비스"),
     (Kind::Cache, "cache caching 缓存 キャッシュ"),
     (Kind::Database, "db database datastore store storage sql warehouse 库 データベース 데이터베이스"),
-    (Kind::Queue, "queue broker bus topic stream mq dlq 队列"),
+    (Kind::Queue, "queue broker bus topic stream mq mqtt amqp dlq 队列"),
     (Kind::Worker, "worker consumer subscriber processor consumidor consommateur 消费者 ワーカー"),
     (Kind::External, "external provider vendor saas bucket smtp party"),
 ];
@@ -85,7 +85,7 @@ const PRODUCTS: &[(Kind, &str)] = &[
     (Kind::Database, "postgres postgresql pg mysql mariadb sqlite mssql oracle rds aurora mongo mongodb cassandra"),
     (Kind::Database, "dynamodb cockroachdb spanner firestore elasticsearch opensearch clickhouse influxdb neo4j"),
     (Kind::Database, "qdrant milvus weaviate cosmos bigtable scylla couchdb"),
-    (Kind::Queue, "rabbitmq rabbit sqs sns nats pubsub activemq rocketmq eventbridge bullmq"),
+    (Kind::Queue, "rabbitmq rabbit sqs sns nats pubsub activemq rocketmq eventbridge bullmq mosquitto emqx"),
     (Kind::Log, "kafka kinesis pulsar redpanda msk"),
     (Kind::Worker, "celery sidekiq"),
     (Kind::External, "s3 gcs minio stripe paypal adyen twilio sendgrid mailgun ses slack openai auth0 okta cognito"),
@@ -113,12 +113,11 @@ pub(super) fn guess_kinds(flowchart: &Flowchart, arrows: &[Arrow]) -> Vec<Kind> 
     let nodes = 0..flowchart.nodes.len();
     let by_text: Vec<Kind> = nodes.clone().map(|node| kind_by_text(flowchart, node)).collect();
     let mut roles: Vec<Kind> = by_text.iter().map(|kind| kind.role()).collect();
-    for node in nodes.clone() {
-        if declared_kind(&flowchart.nodes[node].classes).is_none() {
-            roles[node] = labels::store_kind(flowchart, arrows, node, &roles).unwrap_or(roles[node]);
-        }
+    let declared = |node: usize| declared_kind(&flowchart.nodes[node].classes);
+    for node in nodes.clone().filter(|node| declared(*node).is_none()) {
+        roles[node] = labels::store_kind(flowchart, arrows, node, &roles).unwrap_or(roles[node]);
     }
-    let guess = |node: usize| match (declared_kind(&flowchart.nodes[node].classes), roles[node]) {
+    let guess = |node: usize| match (declared(node), roles[node]) {
         (Some(kind), _) => kind,
         _ if by_text[node] == Kind::Log => Kind::Log,
         (None, Kind::Service | Kind::Worker) if labels::takes_jobs(flowchart, arrows, node, &roles) => Kind::Worker,

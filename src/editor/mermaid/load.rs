@@ -17,7 +17,8 @@ use super::settings::requests;
 
 /// The rate of the palette's clients, in requests per second.
 const MAX_RATE: f64 = 100.0;
-const MAX_UTILIZATION: f64 = 0.6;
+/// Below a half, so that one of two replicas can carry the load.
+const MAX_UTILIZATION: f64 = 0.4;
 /// The share of requests that are writes, which alone go from a service to a queue.
 const WRITE_FRACTION: f64 = 0.1;
 /// The round trip of a new arrow.

@@ -94,7 +94,7 @@ impl Diagram {
         // Only the calls show which workers consume from a queue, and which nodes are proxies.
         let draft = Design::new(&flowchart, &guesses);
         for (index, node) in guesses.nodes.iter_mut().enumerate().filter(|(_, node)| !node.is_declared) {
-            let has_added = draft.callees(index).any(|worker| worker >= flowchart.nodes.len());
+            let has_added = draft.callees(index).any(|worker| draft.groups[worker].is_added);
             let has_subscribers = draft.has_different_services(index) || has_added && draft.callees(index).count() > 1;
             if node.kind == Kind::Queue && has_subscribers {
                 node.kind = Kind::Log;
@@ -150,6 +150,12 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
             if group.only_writes {
                 path::set(&mut fields, "config.write_fraction", 1.0_f64.to_tree());
             }
+        }
+        // Without health checks, some requests would keep probing a lost replica.
+        let services = if design.has_different_services(index) { design.callees(index).count() as u32 } else { 1 };
+        let servers: u32 = design.callees(index).map(|callee| design.groups[callee].count).sum();
+        if group.kind == Kind::Balancer && servers > services {
+            path::set(&mut fields, "config.health_check_interval", text("1s"));
         }
         if design.balances_across_regions(index) {
             path::set(&mut fields, "config.choice", text("nearest"));

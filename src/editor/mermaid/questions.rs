@@ -31,6 +31,7 @@ pub enum Question {
     Bypasses,
     Reverses,
     TakesOver,
+    KeepsInCycle,
 }
 
 impl Question {
@@ -54,6 +55,7 @@ impl Question {
             Bypasses => (["cache-aside", "read-through"], tr!("Do requests go directly to {to} while {from} is down?")),
             Reverses => (["reversed", "as drawn"], tr!("Do requests go from {to} to {from}?")),
             TakesOver => (["fallback", "optional"], tr!("Can {to} take over when {from} fails?")),
+            KeepsInCycle => (["as drawn", "no requests"], tr!("Keep {from} → {to}, and cut its cycle elsewhere?")),
         }
     }
 
@@ -99,8 +101,10 @@ impl Design {
                 || kind_by_text(flowchart, index) == Kind::Database;
             let is_cdn = guess.kind == Kind::Balancer && has_word(node.text(), "cdn cloudfront cloudflare");
             // One word among several may be a coincidence, as in "Secret Santa draw".
-            let is_reached = flowchart.callers(index).iter().any(|caller| !guesses.nodes[*caller].is_passive);
-            let is_unsure = guess.kind == Kind::Worker || is_reached && words(&guess.title).len() > 2;
+            let mut callers = flowchart.callers(index).into_iter().filter(|caller| !guesses.nodes[*caller].is_passive);
+            let is_long = words(&guess.title).len() > 2;
+            let may_send = |caller| is_long || self.kind(caller).has_routes() && !guess.is_directory;
+            let is_unsure = guess.kind == Kind::Worker || callers.any(may_send);
             let may_be_tool = guess.is_passive && is_unsure || self.groups[index].is_side_entry;
             let may_be_client = self.may_be_client(flowchart, index, &callees);
             let mut ask = |question, assumed| self.ask_about(question, [index; 2], assumed);
@@ -150,6 +154,7 @@ impl Design {
         for arrow in &self.calls.clone() {
             let Arrow { from, to, source: Some(index), .. } = *arrow else { continue };
             let callee = self.kind(to);
+            let is_store = callee.is_store() || has_word(&self.title(to), POOLERS);
             // No user waits for a tool that points at the users' services.
             let is_tool = self.groups[from].is_side_entry && self.callers(to).count() > 1;
             // An arrow that ends at a reader may show the flow of data.
@@ -164,19 +169,17 @@ impl Design {
             if may_be_data && arrow.direction == Direction::Inferred {
                 self.ask(Question::Reverses, &guesses.arrows[index], from == edge.to);
             }
-            let is_route = !arrow.endpoints.is_empty()
-                || arrow.meanings.has(Meaning::SomeRequests)
-                || !self.has_different_services(from);
+            let is_route = !arrow.endpoints.is_empty() || arrow.meanings.has(Meaning::SomeRequests);
             let has_services = self.callees(from).any(|other| other != to && self.kind(other) == Kind::Service);
-            let is_branch = self.kind(from) == Kind::Balancer && has_services && !is_route;
-            if is_branch && has_word(&(self.title(to) + " " + &arrow.label), GUARD_WORDS) {
+            let is_branch = self.kind(from) == Kind::Balancer && has_services && self.has_different_services(from);
+            if is_branch && !is_route && has_word(&(self.title(to) + " " + &arrow.label), GUARD_WORDS) {
                 self.ask(Question::Guards, arrow, false);
             }
             // A cache is assumed to hold only a database's data.
             let is_origin = flowchart.nodes[edge.to].shape == Shape::Cylinder || self.callees(from).count() == 2;
             let has_cache = self.callees(from).any(|other| self.is_cache_aside(other));
             let is_open = arrow.mode == Mode::Required && !has_word(&arrow.label, "miss all_requests");
-            if has_cache && is_origin && is_open && self.kind(from) == Kind::Service && !callee.is_store() {
+            if has_cache && is_origin && is_open && self.kind(from) == Kind::Service && !is_store {
                 self.ask(Question::OnlyMisses, arrow, false);
             }
             if let (Some(main), true) = (arrow.main, arrow.is_fallback && !has_word(&arrow.label, "fallback")) {
@@ -185,20 +188,13 @@ impl Design {
             let is_paired = arrow.main.is_some()
                 || self.calls.iter().any(|call| call.to == to && call.is_fallback || call.main == Some(to));
             let is_moved = from != edge.to && self.kind(edge.from) == Kind::Balancer;
-            let serves_requests = matches!(self.kind(from), Kind::Service | Kind::External);
-            if !serves_requests
-                || is_tool
-                || is_moved
-                || arrow.is_settled
-                || is_paired
-                || self.is_job(arrow)
-                || arrow.is_change && callee == Kind::Queue
-            {
+            let waits = arrow.mode != Mode::Asynchronous;
+            let matters = self.kind(from).has_call_settings() && (self.kind(from) != Kind::Worker || !waits);
+            let is_job = self.is_job(arrow) || arrow.is_change && callee == Kind::Queue;
+            if !matters || is_tool || is_moved || arrow.is_settled || is_paired || is_job {
                 continue;
             }
-            let waits = arrow.mode != Mode::Asynchronous;
             // A service needs its stores, and its only callee.
-            let is_store = callee.is_store() || has_word(&self.title(to), POOLERS);
             let is_side_call = !is_store && self.callees(from).count() > 1 && arrow.endpoints.is_empty();
             if is_side_call || callee == Kind::Queue || (!waits || edge.is_dotted) && !self.is_cache_aside(to) {
                 self.ask(Question::Waits, arrow, waits);

@@ -13,7 +13,7 @@ use crate::common::calls::service_name;
 use super::arrows::{AWAITED, Arrow, Direction, Mode};
 use super::flowchart::{Edge, Flowchart, Heads};
 use super::guesses::{Group, Guesses};
-use super::kinds::{Kind, are_different_products, declared_kind, kind_by_words, relays_changes};
+use super::kinds::{Kind, are_different_products, kind_by_words, relays_changes};
 use super::meanings::{Meaning, Meanings, Term, terms};
 use super::questions::Question;
 use super::words::{before, has_word, is_listed, split};
@@ -194,7 +194,7 @@ pub fn primary_of(flowchart: &Flowchart, guesses: &Guesses, node: usize) -> Opti
             || has_line && own.role.has(Meaning::Replica) && !is_peer
         {
             weight += PROOF;
-        } else if declared_kind(&flowchart.nodes[node].classes).is_some()
+        } else if own.is_declared
             || !(is_numbered || is_replica && is_same_product && !is_peer && !names_sink(&guess.title))
         {
             continue;
@@ -221,8 +221,9 @@ pub fn names_replica(guesses: &Guesses, node: usize) -> bool {
 fn fallback_threshold(flowchart: &Flowchart, guesses: &Guesses, arrow: &Arrow) -> Option<u32> {
     let (node, guess) = (&flowchart.nodes[arrow.to], &guesses.nodes[arrow.to]);
     let caller = guesses.nodes[arrow.from].kind.role();
+    let has_mode = arrow.meanings.has_any(&[Meaning::Required, Meaning::Optional]);
     // A cache loads its misses anyway, and an arrow out of a database is data unless it ends at another.
-    if matches!(caller, Kind::Cache | Kind::Queue) || caller == Kind::Database && guess.kind != caller {
+    if has_mode || matches!(caller, Kind::Cache | Kind::Queue) || caller == Kind::Database && guess.kind != caller {
         return None;
     }
     if arrow.meanings.has(Meaning::Fallback) {
@@ -231,22 +232,15 @@ fn fallback_threshold(flowchart: &Flowchart, guesses: &Guesses, arrow: &Arrow) -
     let is_data = matches!(guess.kind, Kind::Database | Kind::Cache)
         || has_word(&node.label, STORAGE_WORDS)
         || has_word(&arrow.label, STORAGE_WORDS);
-    let has_mode = arrow.meanings.has_any(&[Meaning::Required, Meaning::Optional]);
-    if arrow.meanings.has(Meaning::Backup) && !is_data && !has_mode {
-        return Some(SIMILAR_CALLEE);
-    }
+    let is_backup = |meanings: Meanings| meanings.has(Meaning::Backup) && !is_data;
     // An export labels its fallbacks, and an arrow such as "10%" says which requests take it.
-    if guess.is_declared || has_mode || arrow.meanings.has_any(&[Meaning::Share, Meaning::Primary]) {
-        return None;
-    }
-    if guess.role.has(Meaning::Fallback) {
+    let is_open = !guess.is_declared && !arrow.meanings.has_any(&[Meaning::Share, Meaning::Primary]);
+    if is_backup(arrow.meanings) || is_open && guess.role.has(Meaning::Fallback) {
         return Some(SIMILAR_CALLEE);
-    }
-    if !guess.role.has(Meaning::Backup) || is_data {
-        return None;
     }
     // A "backup service" may be the one that makes backups, unlike "Mailer (backup)".
-    Some(if has_word(before(&guess.title, "("), "backup") { EXTERNAL_CALLEE } else { SIMILAR_CALLEE })
+    let needed = if has_word(before(&guess.title, "("), "backup") { EXTERNAL_CALLEE } else { SIMILAR_CALLEE };
+    (is_open && is_backup(guess.role)).then_some(needed)
 }
 
 /// Returns the node that the callee of an edge stands in for.

@@ -11,7 +11,7 @@ use crate::sim::Micros;
 use super::arrows::{Arrow, Mode};
 use super::calls::Design;
 use super::corrections::{MAKE_ASYNCHRONOUS, MAKE_OPTIONAL, REMOVE, REQUIRE};
-use super::kinds::Kind;
+use super::kinds::{Kind, POOLERS};
 use super::meanings::{Meaning, Meanings, terms};
 use super::notes::NoteKind;
 use super::words::has_word;
@@ -39,9 +39,10 @@ pub fn settle(design: &mut Design) {
 pub fn requests(design: &Design, call: &Arrow) -> Option<&'static str> {
     let caller = design.kind(call.from);
     let has_cache = design.callees(call.from).any(|callee| design.kind(callee) == Kind::Cache);
+    let follows_miss = has_word(&call.label, "miss") || has_word(&design.title(call.to), POOLERS);
     if !caller.has_call_settings() || design.kind(call.to) == Kind::Cache && call.main.is_none() {
         None
-    } else if call.main != fallback_for(design, call) || has_cache && has_word(&call.label, "miss") {
+    } else if call.main != fallback_for(design, call) || has_cache && follows_miss {
         Some("cache-misses")
     } else if design.kind(call.to) == Kind::Queue {
         let is_selected = !call.types.is_empty() || call.share.is_some() || call.main.is_some();

@@ -13,15 +13,11 @@ pub fn start_at_callers(arrows: &mut Vec<Arrow>) {
             continue;
         }
         let is_caller = |other: &&Arrow| other.to == arrow.from && other.from != arrow.to && !starts_at_main(other);
-        let callers: Vec<usize> = arrows.iter().filter(is_caller).map(|incoming| incoming.from).collect();
-        for from in callers {
-            let moved = Arrow { from, ..arrow.clone() };
-            if starts_at_main(&arrows[index]) {
-                arrows[index] = moved;
-            } else if arrows.len() < MAX_EDGES {
-                arrows.push(moved);
-            }
-        }
+        let incoming = arrows.iter().filter(is_caller);
+        let mut moved = Vec::from_iter(incoming.map(|other| Arrow { from: other.from, ..arrow.clone() }));
+        arrows[index] = moved.pop().unwrap_or(arrow);
+        arrows.extend(moved);
+        arrows.truncate(MAX_EDGES);
     }
 }
 

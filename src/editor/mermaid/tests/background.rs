@@ -74,3 +74,9 @@ fn the_producers_of_a_worker_share_its_added_queue() {
     let document = flowchart("users --> a & b\na & b -->|enqueue| worker").document;
     assert_eq!(calls(&document), "users>a users>b a>queue queue>worker b>queue");
 }
+
+#[test]
+fn repeated_arrows_from_a_queue_share_its_added_worker() {
+    let document = flowchart("users --> api & SQS\nSQS -->|orders| api\nSQS -->|refunds| api").document;
+    assert_eq!(calls(&document), "users>api users>sqs sqs>worker worker>api");
+}

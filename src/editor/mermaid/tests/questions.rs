@@ -30,6 +30,9 @@ fn a_click_and_the_printed_label_settle_a_question_alike() {
         ("users --> api --> db1 & d[db2]?", "IsReplica db1: true"),
         ("users --> api --> db\napi -->|after a failure ?| p[(Parked)]", "TakesOver Parked: true"),
         ("users --> S3 -->|?| SNS", "Waits SNS: true"),
+        ("users --> lb --> api & g[Grafana]?", "HasTraffic Grafana: false"),
+        ("users --> SQS --> worker --> db\nworker -->|analytics ?| ClickHouse", "Waits ClickHouse: false"),
+        ("users --> api --> SQS\nSQS -->|?| api\nDevices --> SQS", "KeepsInCycle api: false"),
         ("users --> c[CDN]? --> api", "Caches CDN: false"),
         ("users --> api --> cache\napi -->|sync ?| OpenAI", "OnlyMisses OpenAI: false"),
         ("users --> api -.->|?| db", "Waits db: true"),
@@ -66,7 +69,7 @@ fn a_click_and_the_printed_label_settle_a_question_alike() {
             assert_eq!(clicked.document == diagram.document, answer == assumed, "{statements}: {label}");
             assert!(!asked(&clicked).contains(&format!("{question:?}")), "{statements}: {label}");
             let is_ignored =
-                |note: &Note| matches!(&note.kind, NoteKind::IgnoredWords(_, _, words) if words != "failure");
+                |note: &Note| matches!(&note.kind, NoteKind::IgnoredWords(_, _, words) if !statements.contains(words));
             assert!(!clicked.notes.iter().any(is_ignored), "{label}");
         }
     }
@@ -119,6 +122,7 @@ fn no_default_causes_or_hides_an_outage() {
         ("users --> lb\nBank -->|webhook| lb --> api --> Bank", "bank", 100..=100),
         ("users --> lb --> g[API scaling group] --> Redis & db", "redis", 0..=0),
         ("users --> ingest --> SQS --> worker --> db", "sqs", 100..=100),
+        ("Devices --> Mosquitto --> rules --> db", "rules", 0..=0),
         ("Scraper --> Parser --> SQS", "sqs", 100..=100),
         ("users -->|POST /tickets| api -->|writes| db", "db", 100..=100),
         ("users --> site -->|POST /tickets| api --> SQS", "sqs", 100..=100),
@@ -179,4 +183,11 @@ fn a_node_that_was_left_out_can_be_kept_and_left_out_again() {
         assert_eq!(kept.document.groups.len(), diagram.document.groups.len() + 1, "{rest}");
         assert_eq!(kept.corrected(Correction::Kind(5, None)).expect("valid").document, diagram.document, "{rest}");
     }
+}
+
+#[test]
+fn a_cache_hit_skips_the_pooler_of_a_database() {
+    let diagram = flowchart("users --> api --> cache & PgBouncer\nPgBouncer --> db");
+    assert!(arrow_settings(&diagram.document, "requests").contains("pgbouncer=cache-misses"));
+    assert_eq!(asked(&diagram), "");
 }
