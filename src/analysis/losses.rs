@@ -133,8 +133,11 @@ fn loss(target: Option<Target>, world: &World, profile: &Profile, normal: &Profi
     side_effects.retain(|harm| {
         let [with, without] = [profile, normal].map(|run| harm.total(&harm.series(run)[span.clone()]));
         // With little traffic, a backlog that never clears may still be too small to count as an incident.
-        let persists =
-            *harm == Harm::Backlog && harm.series(profile)[span.clone()].iter().all(|jobs| *jobs > without + 1.0);
+        let series = harm.series(profile);
+        let waiting = &series[span.clone()];
+        let never_clears =
+            waiting.iter().all(|jobs| *jobs > without + 1.0) || waiting.is_sorted() && with > without + 1.0;
+        let persists = *harm == Harm::Backlog && never_clears;
         persists || harm.is_in(profile) && harm.exceeds(with, without)
     });
     let evidence = Evidence { world, actual: profile, reference: None, span: span.clone(), cause_end: span.end };

@@ -1,8 +1,8 @@
 //! Reads what an arrow's label and stroke say about its call.
 
 use super::flowchart::{Edge, Heads};
-use super::meanings::{Meaning, Meanings, tokens};
-use super::words::{is_listed, slug};
+use super::meanings::{Meaning, Meanings};
+use super::words::{is_listed, slug, split};
 
 /// The segments that many paths share.
 const PATH_PREFIXES: &str = "api v rest";
@@ -83,13 +83,14 @@ impl Arrow {
         if !arrow.is_settled && (is_dotted || meanings.has(Meaning::Notice)) {
             arrow.mode = Mode::Asynchronous;
         }
-        let (paths, rest): (Vec<_>, Vec<_>) = tokens(&label).into_iter().partition(|token| token.starts_with('/'));
+        let (paths, rest): (Vec<_>, Vec<_>) =
+            split(&label, " ,;()").into_iter().partition(|word| word.starts_with('/'));
         let is_write = access(Meaning::ReadMethod, Meaning::WriteMethod);
         arrow.endpoints = paths.into_iter().filter_map(type_name).map(|name| Endpoint { name, is_write }).collect();
         arrow.share = share(&rest.join(" "));
         // "HTTP + health checks" carries requests too.
         let has_requests = meanings.has_any(&[Meaning::Traffic, Meaning::Consume]) || !arrow.endpoints.is_empty();
-        let is_control = label.split('+').all(|part| Meanings::of(part).has(Meaning::Control));
+        let is_control = label.split(['+', '/']).all(|part| Meanings::of(part).has(Meaning::Control));
         if meanings.has_any(&[Meaning::AsDrawn, Meaning::Reversed]) {
             arrow.direction = if meanings.has(Meaning::Reversed) { Direction::Reversed } else { Direction::Drawn };
         } else if is_control && !has_requests || meanings.has(Meaning::NoRequests) {

@@ -216,8 +216,9 @@ impl Design {
             return self.offer(line, NoteKind::Reply(drawn.0, drawn.1), source, &[KEEP_ARROW]);
         }
         let consumes = |arrow: &Arrow| arrow.meanings.has(Meaning::Consume);
+        let is_apart = |caller| depths[caller] < depths[from] && !arrows.iter().any(|own| own.connects(caller, to));
         let feeds_caller = |other: &Arrow| {
-            other.to == from && (self.kind(other.from) == Kind::Queue || other.is_change)
+            other.to == from && (self.kind(other.from) == Kind::Queue || other.is_change || is_apart(other.from))
                 || other.from == from && self.kind(other.to) == Kind::Queue && consumes(other)
         };
         let is_reversed = match (self.kind(from), self.kind(to)) {
@@ -230,7 +231,7 @@ impl Design {
             (Kind::Worker, Kind::Service | Kind::External) => false,
             (Kind::Service | Kind::External, Kind::Worker) if !is_directed => true,
             (_, Kind::Clients) => !is_directed,
-            (_, Kind::Database) => false,
+            (_, Kind::Database) | (Kind::Service, Kind::External) => false,
             // Data flows out of a store, so the call goes the other way.
             (Kind::Database, _) | (Kind::Cache, Kind::Worker) => true,
             (Kind::Cache, Kind::Service) => depths[to] <= depths[from],
@@ -238,7 +239,8 @@ impl Design {
         };
         let (caller, callee) = if is_reversed { (to, from) } else { (from, to) };
         if self.reachable(callee).contains(&caller) {
-            if is_open && from != to {
+            let is_chosen = !is_open || self.calls_of(to).any(|call| call.direction == Direction::Drawn);
+            if !is_chosen && from != to && self.kind(to) != Kind::Clients {
                 self.ask(Question::KeepsInCycle, arrow, false);
             }
             return self.offer(line, NoteKind::Cycle(drawn.0, drawn.1), source, &[KEEP_ARROW]);
@@ -248,9 +250,12 @@ impl Design {
         if let Some(call) = self.calls.get_mut(first_new) {
             *call = Arrow { from: call.from, to: call.to, ..arrow.clone() };
         }
-        // An arrow to clients may be a download.
-        if self.kind(callee) == Kind::Clients && self.kind(caller) != Kind::Clients && is_open {
-            self.ask(Question::Reverses, arrow, false);
+        // An arrow to clients may be a download, whereas a line to a database can only be a call.
+        let is_clear = consumes(arrow) || !is_directed && matches!(self.kind(callee), Kind::Database | Kind::Cache);
+        let is_guessed =
+            is_reversed || !is_directed && self.kind(to) != Kind::External || self.kind(callee) == Kind::Clients;
+        if is_open && is_guessed && !is_clear && self.kind(caller) != Kind::Clients {
+            self.ask(Question::Reverses, arrow, is_reversed);
         }
         let flip = if is_reversed { KEEP_ARROW } else { REVERSE };
         let (note, choices): (_, &[_]) = match result {

@@ -216,6 +216,7 @@ pub(super) fn kind_by_words(phrase: &str) -> Option<Kind> {
         // A "MinIO console" or a "Frontend (nginx)" serves pages.
         (Some(Kind::Service), _) if has_word(phrase, "console frontend ui") => Some(Kind::Service),
         (None | Some(Kind::Service | Kind::Database | Kind::External), Some(product)) => Some(product),
+        (Some(Kind::Database), _) if words.last().is_some_and(|last| is_listed(FRONTEND_WORDS, last)) => None,
         (Some(Kind::Queue), Some(Kind::Log)) => Some(Kind::Log),
         (Some(Kind::Service), _) if has_word(phrase, "external party") => Some(Kind::External),
         (Some(Kind::Service), _) if is_client_app => Some(Kind::Clients),

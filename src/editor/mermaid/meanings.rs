@@ -156,11 +156,6 @@ pub struct Term {
     pub meanings: Meanings,
 }
 
-/// Splits a label at spaces and at the punctuation that cannot be in a path.
-pub fn tokens(label: &str) -> Vec<&str> {
-    split(label, " \n,;()")
-}
-
 /// Returns the terms of a label, without its paths and the name after "fallback for".
 pub fn terms(label: &str) -> Vec<Term> {
     split(label, ",;").into_iter().flat_map(clause_terms).collect()
@@ -168,7 +163,7 @@ pub fn terms(label: &str) -> Vec<Term> {
 
 fn clause_terms(clause: &str) -> Vec<Term> {
     let mut terms = Vec::new();
-    let tokens = tokens(clause);
+    let tokens = split(clause, " \n()");
     for (index, token) in tokens.iter().enumerate() {
         if token.starts_with('/') || matches!(tokens[..index], [.., "fallback", "for"]) {
             continue;

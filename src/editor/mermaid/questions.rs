@@ -7,7 +7,7 @@ use super::guesses::Guesses;
 use super::kinds::{FRONTEND_WORDS, Kind, POOLERS, kind_by_text, kind_by_words};
 use super::meanings::Meaning;
 use super::notes::NoteKind;
-use super::roles::{may_be_bypassed, may_support_proxy};
+use super::roles::{may_be_bypassed, may_support_proxy, names_sink};
 use super::words::{has_word, words};
 
 /// These suggest that a proxy consults a callee before it forwards a request.
@@ -53,7 +53,7 @@ impl Question {
             Forwards => (["requests", "no requests"], tr!("Does {from} send user requests to {to}?")),
             Guards => (["all requests", "some requests"], tr!("Does every request to {from} need {to}?")),
             Bypasses => (["cache-aside", "read-through"], tr!("Do requests go directly to {to} while {from} is down?")),
-            Reverses => (["reversed", "as drawn"], tr!("Do requests go from {to} to {from}?")),
+            Reverses => (["reversed", "as drawn"], tr!("Do requests or jobs go from {to} to {from}?")),
             TakesOver => (["fallback", "optional"], tr!("Can {to} take over when {from} fails?")),
             KeepsInCycle => (["as drawn", "no requests"], tr!("Keep {from} → {to}, and cut its cycle elsewhere?")),
         }
@@ -94,7 +94,7 @@ impl Design {
             let node = &flowchart.nodes[index];
             let callees: Vec<Kind> = self.callees(index).map(|callee| self.kind(callee)).collect();
             let has_stores = callees.iter().any(|kind| kind.is_store());
-            let services = callees.iter().filter(|kind| **kind == Kind::Service).count();
+            let services = callees.iter().filter(|kind| matches!(kind, Kind::Service | Kind::Balancer)).count();
             let is_cache = self.is_cache_aside(index) && guesses.arrows.iter().all(|arrow| arrow.main != Some(index));
             let has_service = self.callers(index).any(|caller| self.kind(caller) == Kind::Service);
             let is_named_store = matches!(kind_by_words(&guess.title), Some(Kind::Cache | Kind::Database))
@@ -102,8 +102,8 @@ impl Design {
             let is_cdn = guess.kind == Kind::Balancer && has_word(node.text(), "cdn cloudfront cloudflare");
             // One word among several may be a coincidence, as in "Secret Santa draw".
             let mut callers = flowchart.callers(index).into_iter().filter(|caller| !guesses.nodes[*caller].is_passive);
-            let is_long = words(&guess.title).len() > 2;
-            let may_send = |caller| is_long || self.kind(caller).has_routes() && !guess.is_directory;
+            let is_long = words(&guess.title).len() > 1 && !names_sink(&guess.title);
+            let may_send = |caller| !guess.is_directory && (is_long || self.kind(caller).has_routes());
             let is_unsure = guess.kind == Kind::Worker || callers.any(may_send);
             let may_be_tool = guess.is_passive && is_unsure || self.groups[index].is_side_entry;
             let may_be_client = self.may_be_client(flowchart, index, &callees);
@@ -160,14 +160,12 @@ impl Design {
             // An arrow that ends at a reader may show the flow of data.
             let edge = &flowchart.edges[index];
             let may_be_data = match self.kind(from) {
-                Kind::Service if callee == Kind::Database => from == edge.to && flowchart.callers(from) == [to],
-                Kind::Service if callee.is_store() => callee == Kind::Queue && edge.heads != Heads::One,
                 Kind::Service if is_tool => callee == Kind::Service && self.callees(from).count() == 1,
-                Kind::Service => self.is_leaf(to) && has_word(&self.title(to), FRONTEND_WORDS),
+                Kind::Service => !is_store && self.is_leaf(to) && has_word(&self.title(to), FRONTEND_WORDS),
                 caller => caller == Kind::Cache && callee == Kind::Service,
             };
-            if may_be_data && arrow.direction == Direction::Inferred {
-                self.ask(Question::Reverses, &guesses.arrows[index], from == edge.to);
+            if may_be_data && arrow.direction == Direction::Inferred && edge.heads == Heads::One && from != edge.to {
+                self.ask(Question::Reverses, &guesses.arrows[index], false);
             }
             let is_route = !arrow.endpoints.is_empty() || arrow.meanings.has(Meaning::SomeRequests);
             let has_services = self.callees(from).any(|other| other != to && self.kind(other) == Kind::Service);

@@ -104,7 +104,7 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
         let has_workers = flowchart.callees(edge.to).into_iter().any(|node| node != edge.from && is_worker(node));
         let is_lone = is_worker(edge.from) && !has_sibling(flowchart, edge) && flowchart.callers(edge.from).is_empty();
         let feeds = guesses.nodes[edge.to].kind == Kind::Queue && !guesses.arrows[index].meanings.has(Meaning::Consume);
-        if is_lone && feeds && has_workers {
+        if is_lone && feeds && (has_workers || guesses.arrows[index].direction == Direction::Drawn) {
             guesses.nodes[edge.from].kind = Kind::Clients;
             let is_kept = Question::HasTraffic.answer(&flowchart.nodes[edge.from]) == Some(true);
             guesses.nodes[edge.from].is_passive |= !is_kept && flowchart.callers(edge.to).len() > 1;
@@ -337,7 +337,7 @@ fn is_sink(flowchart: &Flowchart, guesses: &Guesses, index: usize) -> bool {
 }
 
 /// Returns whether the last word of a title, apart from where it is stored, names a sink: "Access logs in S3".
-fn names_sink(title: &str) -> bool {
+pub fn names_sink(title: &str) -> bool {
     let is_storage = |text: &str| is_listed(STORAGE_WORDS, text) || kind_by_words(text) == Some(Kind::Database);
     let is_subject = |term: &Term| !is_storage(&term.text) && !term.meanings.has(Meaning::Filler);
     let last = terms(before(title, "(")).into_iter().rfind(|term| term.meanings.has_any(&SINK) || is_subject(term));

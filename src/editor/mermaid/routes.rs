@@ -8,6 +8,7 @@ use crate::common::request_type::MAX_TYPES;
 
 use super::arrows::{Arrow, Endpoint};
 use super::calls::Design;
+use super::guesses::Group;
 use super::kinds::Kind;
 use super::meanings::Meaning;
 use super::notes::NoteKind;
@@ -192,10 +193,10 @@ impl Design {
     /// Returns whether a group calls several copies of one service and nothing else, as a Kubernetes Service does.
     pub fn calls_only_copies(&self, group: usize) -> bool {
         // "A" and "B" have no name in common.
-        let is_named = |call: &Arrow| self.kind(call.to) == Kind::Service && self.groups[call.to].name.len() > 2;
+        let is_server = |callee: &Group| matches!(callee.kind, Kind::Service | Kind::Balancer) && callee.name.len() > 2;
         let is_copy = |call: &Arrow| self.callees(group).all(|to| self.service_of(to) == self.service_of(call.to));
         self.callees(group).count() > 1
-            && self.calls_of(group).all(|call| is_named(call) && is_copy(call) && !call.is_fallback)
+            && self.calls_of(group).all(|call| is_server(&self.groups[call.to]) && is_copy(call) && !call.is_fallback)
     }
 
     /// Returns whether the names of a group's callees and their calls disagree on whether they are replicas.

@@ -46,8 +46,11 @@ fn the_table_shows_what_each_loss_does() {
 
 #[test]
 fn jobs_pile_up_without_their_worker_even_if_they_are_rare() {
-    let groups = ["users generator; config.rate = 1", "jobs queue", "worker consumer; service_time.constant = '10ms'"];
-    run_design("impact", &design(&groups, &["users jobs", "jobs worker"], ""), &[]).expect(0, &["none; jobs pile up"]);
+    for users in ["users generator; config.rate = 1", "users generator; config.rate = 0.2"] {
+        let groups = [users, "jobs queue", "worker consumer; service_time.constant = '10ms'"];
+        run_design("impact", &design(&groups, &["users jobs", "jobs worker"], ""), &[])
+            .expect(0, &["none; jobs pile up"]);
+    }
 }
 
 #[test]
