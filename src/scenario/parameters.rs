@@ -70,7 +70,7 @@ impl Parameter {
             }
             // Text that is not a duration is left for the setting to validate.
             Value::Text(text) => match Micros::parse(text) {
-                Ok(duration) if !in_range(duration.0 as f64 / 1e6) => {
+                Ok(duration) if !in_range(duration.seconds()) => {
                     let [min, max] = [min, max].map(|seconds| Micros::from_f64(seconds * 1e6));
                     out_of_range(match self.max {
                         None => tr!("expected at least {min}, found {number}", number = duration),

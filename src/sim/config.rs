@@ -75,7 +75,7 @@ impl FieldKind {
         match self {
             FieldKind::Number { min, max } => Some((min, max)),
             FieldKind::Whole { min, max } => Some((min as f64, max as f64)),
-            FieldKind::Span { min, max } => Some((min.0 as f64 / 1e6, max.0 as f64 / 1e6)),
+            FieldKind::Span { min, max } => Some((min.seconds(), max.seconds())),
             FieldKind::Flag | FieldKind::Choice(_) | FieldKind::Script | FieldKind::Law | FieldKind::Shares => None,
         }
     }

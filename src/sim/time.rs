@@ -56,6 +56,10 @@ impl Micros {
         Micros(n * 1_000_000)
     }
 
+    pub(crate) fn seconds(self) -> f64 {
+        self.0 as f64 / 1e6
+    }
+
     /// Rounds to whole microseconds and clamps between zero and [`MAX_DURATION`]. NaN gives zero.
     pub fn from_f64(us: f64) -> Micros {
         // `as` saturates and maps NaN to zero, both natively and in wasm; the addition rounds half up. The cast is

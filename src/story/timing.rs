@@ -95,7 +95,7 @@ fn distribute(story: &Story, brief: &Brief, is_crowded: bool, demands: &[Demand]
 
 /// Gives the segments without a demand their time at a speed, but together no more than `available` seconds.
 fn fill(parts: &mut [Segment], speed: f64, longest_wait: f64, available: f64) {
-    let natural = |part: &Segment| (part.length.0 as f64 / 1e6 / speed).min(longest_wait);
+    let natural = |part: &Segment| (part.length.seconds() / speed).min(longest_wait);
     let idle: f64 = parts.iter().filter(|part| part.seconds == 0.0).map(natural).sum();
     let compression = if idle > available { available / idle } else { 1.0 };
     for part in parts.iter_mut().filter(|part| part.seconds == 0.0) {

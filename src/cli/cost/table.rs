@@ -63,7 +63,7 @@ pub fn aggregate(case: &Case, samples: &[Sample]) -> Row {
     if !reads.is_empty() {
         add_operation_costs(&KEYS[7..14], &reads, &idle, &constant_delay, &mut measurements);
     }
-    let seconds = MEASURE_DURATION.0 as f64 / 1e6 * samples.len() as f64;
+    let seconds = MEASURE_DURATION.seconds() * samples.len() as f64;
     let sum = |metric: &dyn Fn(&FaultFreeResult) -> u64| {
         idle.iter().map(|result| metric(result)).sum::<u64>() as f64 / seconds
     };

@@ -159,7 +159,7 @@ fn conclude(mut player: Player) -> Attempt {
     let timeline = player.timeline();
     let limit = timeline.step_of_lesson().map_or(Micros::ZERO, |step| step.limit(timeline.document()));
     let actions: Vec<String> = timeline.reader_actions().iter().map(|timed| timed.act.describe()).collect();
-    let seconds = FINAL_SECONDS.max(limit.0 as f64 / 1e6 / player.speed());
+    let seconds = FINAL_SECONDS.max(limit.seconds() / player.speed());
     wait(&mut player, seconds);
     (actions.join(", "), outcome(player.timeline()).is_some_and(|outcome| outcome.is_expected))
 }

@@ -1,7 +1,7 @@
 //! Infers what a flowchart leaves unsaid: each node's kind and name, and whether requests pass through it.
 
 use super::arrows::{Arrow, Direction};
-use super::flowchart::{Flowchart, Node};
+use super::flowchart::{Edge, Flowchart, Node};
 use super::kinds::{Kind, declared_kind, guess_kinds, kind_by_text};
 use super::meanings::{Meanings, role_in};
 use super::questions::Question;
@@ -69,7 +69,11 @@ impl Guesses {
         let observes = |node: usize| are_tools[node] && kind_by_text(flowchart, node) != Kind::Worker;
         let mut requests = arrows.clone();
         requests.retain(|arrow| arrow.direction != Direction::Removed && !observes(arrow.from));
-        let edges = requests.iter().filter_map(|arrow| Some(flowchart.edges[arrow.source?].clone())).collect();
+        for arrow in requests.iter_mut().filter(|arrow| arrow.direction == Direction::Reversed) {
+            std::mem::swap(&mut arrow.from, &mut arrow.to);
+        }
+        let edge = |&Arrow { from, to, source, .. }| Some(Edge { from, to, ..flowchart.edges[source?].clone() });
+        let edges = requests.iter().filter_map(edge).collect();
         let kinds = guess_kinds(&Flowchart { edges, ..flowchart.clone() }, &requests);
         let nodes = flowchart.nodes.iter().enumerate().map(|(index, node)| {
             let label = node.text();

@@ -51,8 +51,8 @@ fn round_trip(design: &Design, call: &Arrow) -> Micros {
 pub fn sustainable_load(design: &Design) -> Load {
     let groups = &design.groups;
     let presets: Vec<_> = groups.iter().map(|group| new_group("", group.kind.preset())).collect();
-    let mean_service = |preset| path::get(preset, "service.exponential.mean").and_then(|mean| schema::read(mean).ok());
-    let service_times: Vec<f64> = presets.iter().map(|preset| mean_service(preset).map_or(0.0, seconds)).collect();
+    let mean_time = |preset| path::get(preset, "service.exponential.mean").and_then(|mean| schema::read(mean).ok());
+    let service_times: Vec<f64> = presets.iter().map(|preset| mean_time(preset).map_or(0.0, Micros::seconds)).collect();
 
     // The requests that reach each group for a rate of 1, and its response time.
     let order: Vec<&Arrow> = design.callers_first().into_iter().flat_map(|group| design.calls_of(group)).collect();
@@ -64,19 +64,19 @@ pub fn sustainable_load(design: &Design) -> Load {
     let mut times = service_times.clone();
     for call in order.into_iter().rev().filter(|call| design.kind(call.from) != Kind::Queue) {
         let wait = lookup_timeout(design, call).unwrap_or(round_trip(design, call));
-        times[call.from] += fraction(design, call) * (seconds(wait) + times[call.to]);
+        times[call.from] += fraction(design, call) * (wait.seconds() + times[call.to]);
     }
 
     let limits = groups.iter().enumerate().filter(|(index, _)| service_times[*index] > 0.0).map(|(index, group)| {
         let cores = path::get(&presets[index], "cores").and_then(|cores| schema::read::<u32>(cores).ok());
         // A worker also waits for the queue to hand it each job.
-        let holding = times[index] + if group.kind == Kind::Worker { seconds(ROUND_TRIP) } else { 0.0 };
+        let holding = times[index] + if group.kind == Kind::Worker { ROUND_TRIP.seconds() } else { 0.0 };
         MAX_UTILIZATION * f64::from(group.count * cores.unwrap_or(1)) / (arrivals[index] * holding)
     });
     let rate = limits.fold(MAX_RATE, f64::min);
     let step = if rate >= 20.0 { 10.0 } else { 1.0 };
     let timeout = |call: &Arrow| {
-        let is_slow = times[call.to] > seconds(SLOW_RESPONSE) && design.kind(call.from).has_call_settings();
+        let is_slow = times[call.to] > SLOW_RESPONSE.seconds() && design.kind(call.from).has_call_settings();
         lookup_timeout(design, call).or(is_slow.then_some(SLOW_TIMEOUT))
     };
     Load { rate: (libm::floor(rate / step) * step).max(1.0), timeouts: design.calls.iter().map(timeout).collect() }
@@ -100,8 +100,4 @@ fn fraction(design: &Design, call: &Arrow) -> f64 {
     let has_writers = design.calls.iter().any(|call| design.groups[call.from].only_writes);
     let selected = if is_job && !has_writers && requests(design, call).is_none() { WRITE_FRACTION } else { 1.0 };
     selected * carried / caller.arrivals.iter().map(|arrival| design.weight(*arrival)).sum::<f64>().max(1.0)
-}
-
-fn seconds(duration: Micros) -> f64 {
-    duration.0 as f64 / 1e6
 }

@@ -152,9 +152,8 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
             }
         }
         // Without health checks, some requests would keep probing a lost replica.
-        let services = if design.has_different_services(index) { design.callees(index).count() as u32 } else { 1 };
         let servers: u32 = design.callees(index).map(|callee| design.groups[callee].count).sum();
-        if group.kind == Kind::Balancer && servers > services {
+        if group.kind == Kind::Balancer && servers > 1 {
             path::set(&mut fields, "config.health_check_interval", text("1s"));
         }
         if design.balances_across_regions(index) {

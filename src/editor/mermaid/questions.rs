@@ -7,7 +7,7 @@ use super::guesses::Guesses;
 use super::kinds::{FRONTEND_WORDS, Kind, POOLERS, kind_by_text, kind_by_words};
 use super::meanings::Meaning;
 use super::notes::NoteKind;
-use super::roles::{may_be_bypassed, may_support_proxy, names_sink};
+use super::roles::{may_be_bypassed, may_support_proxy};
 use super::words::{has_word, words};
 
 /// These suggest that a proxy consults a callee before it forwards a request.
@@ -102,7 +102,7 @@ impl Design {
             let is_cdn = guess.kind == Kind::Balancer && has_word(node.text(), "cdn cloudfront cloudflare");
             // One word among several may be a coincidence, as in "Secret Santa draw".
             let mut callers = flowchart.callers(index).into_iter().filter(|caller| !guesses.nodes[*caller].is_passive);
-            let is_long = words(&guess.title).len() > 1 && !names_sink(&guess.title);
+            let is_long = words(&guess.title).len() > 1;
             let may_send = |caller| !guess.is_directory && (is_long || self.kind(caller).has_routes());
             let is_unsure = guess.kind == Kind::Worker || callers.any(may_send);
             let may_be_tool = guess.is_passive && is_unsure || self.groups[index].is_side_entry;
@@ -160,6 +160,7 @@ impl Design {
             // An arrow that ends at a reader may show the flow of data.
             let edge = &flowchart.edges[index];
             let may_be_data = match self.kind(from) {
+                Kind::Service if self.is_leaf(to) && kind_by_text(flowchart, to) == Kind::Balancer => is_tool,
                 Kind::Service if is_tool => callee == Kind::Service && self.callees(from).count() == 1,
                 Kind::Service => !is_store && self.is_leaf(to) && has_word(&self.title(to), FRONTEND_WORDS),
                 caller => caller == Kind::Cache && callee == Kind::Service,

@@ -337,7 +337,7 @@ fn is_sink(flowchart: &Flowchart, guesses: &Guesses, index: usize) -> bool {
 }
 
 /// Returns whether the last word of a title, apart from where it is stored, names a sink: "Access logs in S3".
-pub fn names_sink(title: &str) -> bool {
+fn names_sink(title: &str) -> bool {
     let is_storage = |text: &str| is_listed(STORAGE_WORDS, text) || kind_by_words(text) == Some(Kind::Database);
     let is_subject = |term: &Term| !is_storage(&term.text) && !term.meanings.has(Meaning::Filler);
     let last = terms(before(title, "(")).into_iter().rfind(|term| term.meanings.has_any(&SINK) || is_subject(term));

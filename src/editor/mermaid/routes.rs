@@ -173,7 +173,7 @@ impl Design {
     }
 
     /// Returns the name that a group shares with its copies.
-    fn service_of(&self, group: usize) -> String {
+    pub fn service_of(&self, group: usize) -> String {
         if self.callers(group).any(|caller| self.groups[caller].pools == Some(false)) {
             return self.groups[group].name.clone();
         }

@@ -196,7 +196,7 @@ fn one_click_gives_the_other_reading() {
     for (statements, text, button, expected) in [
         ("users --> a --> b --> a", "reply", "Keep it as drawn", "b>a users>a clients>b"),
         ("users --> a --> b --> c --> a", "cycle", "Keep it as drawn", "c>a users>a a>b clients>c"),
-        ("users --> a --- b", "direction", "Turn it around", "b>a users>a clients>b"),
+        ("users --> a --- b", "direction", "Turn it around", "b>a users>a"),
         ("users --> a --> b\ndb --> a", "turned", "Remove the arrow", "users>a a>b"),
         ("users --> a -->|health checks| b", "a → b", "Keep it as drawn", "a>b users>a"),
         ("users --> a --> etcd", "etcd", "Keep it", "users>a a>etcd"),

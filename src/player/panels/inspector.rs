@@ -92,7 +92,7 @@ pub fn inspector(player: &Player, target: Target) -> Option<InspectorModel> {
 }
 
 fn format_age(now: Time, then: Time) -> String {
-    tr!("{} s ago", fixed(now.since(then).0 as f64 / 1e6, 1))
+    tr!("{} s ago", fixed(now.since(then).seconds(), 1))
 }
 
 fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<InspectorModel> {
@@ -106,7 +106,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
         Status::Up if appearance.ready && faults.is_empty() => "up".to_owned(),
         Status::Up if appearance.ready => "up, degraded".to_owned(),
         Status::Up => "up, not ready".to_owned(),
-        Status::Starting => tr!("starting for {} s", fixed(now.since(node.since).0 as f64 / 1e6, 1)),
+        Status::Starting => tr!("starting for {} s", fixed(now.since(node.since).seconds(), 1)),
         Status::Paused => tr!("paused {}", format_age(now, node.since)),
         Status::Crashed => tr!("crashed {}", format_age(now, node.since)),
     };
@@ -133,7 +133,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
     );
     for timer in node.timers().iter().take(4) {
         let remaining = if timer.due > now { timer.due.since(now) } else { Micros::ZERO };
-        lines.push((tr!("timer: {}", timer.name), tr!("{} s left", fixed(remaining.0 as f64 / 1e6, 2))));
+        lines.push((tr!("timer: {}", timer.name), tr!("{} s left", fixed(remaining.seconds(), 2))));
     }
     let (items, omitted) = inbox_items(node, world, player.timeline().log());
     let is_editable =

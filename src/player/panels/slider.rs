@@ -77,7 +77,7 @@ impl Slider {
     pub fn notch(&self, value: &Value) -> u32 {
         let number = match value {
             Value::Number(number) => *number,
-            Value::Text(text) => Micros::parse(text).map_or(self.min, |duration| duration.0 as f64 / 1e6),
+            Value::Text(text) => Micros::parse(text).map_or(self.min, Micros::seconds),
             Value::Flag(_) => self.min,
         };
         // Binary search: values increase with the notch.

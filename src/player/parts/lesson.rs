@@ -182,7 +182,7 @@ impl LessonProgress {
         let status = match &self.demo {
             Some(demo) if demo.retries > 0 => "Waiting for a node in the right state".to_owned(),
             Some(demo) => {
-                let seconds = (demo.due.since(timeline.now()).0 as f64 / 1e6 / speed).ceil().max(1.0) as u64;
+                let seconds = (demo.due.since(timeline.now()).seconds() / speed).ceil().max(1.0) as u64;
                 tr!("Letting the system run: next action in {seconds} s")
             }
             None => "Done. Waiting for the system to react".to_owned(),

@@ -134,7 +134,7 @@ impl Playback {
 
     /// Speeds up if `wait` would take more than `seconds` to play, provided that one of [`SPEED_STEPS`] is fast enough.
     pub fn speed_up_to_fit(&mut self, wait: Micros, seconds: f64) {
-        let duration = |speed: f64| wait.0 as f64 / 1e6 / speed;
+        let duration = |speed: f64| wait.seconds() / speed;
         if duration(self.speed) > seconds {
             self.speed = SPEED_STEPS.iter().copied().find(|speed| duration(*speed) <= seconds).unwrap_or(self.speed);
         }

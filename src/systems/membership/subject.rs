@@ -56,7 +56,7 @@ fn belief_cards(scope: &Scope) -> Vec<Card> {
 }
 
 fn seconds(duration: Micros) -> String {
-    format!("{} s", fixed(duration.0 as f64 / 1e6, 1))
+    format!("{} s", fixed(duration.seconds(), 1))
 }
 
 fn silence_cards(scope: &Scope) -> Vec<Card> {

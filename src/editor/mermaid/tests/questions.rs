@@ -36,6 +36,7 @@ fn a_click_and_the_printed_label_settle_a_question_alike() {
         ("users --> api --> db & s[Tempo ranker]?", "HasTraffic Tempo ranker: false"),
         ("users --> api --> SQS\nb[Celery Beat] -->|?| SQS", "Reverses SQS: true"),
         ("users --> api\napi <-->|?| s[Stock service]", "Reverses Stock service: false"),
+        ("users --> api --> d[(Telemetry DB)]?", "HasTraffic Telemetry DB: false"),
         ("users --> c[CDN]? --> api", "Caches CDN: false"),
         ("users --> api --> cache\napi -->|sync ?| OpenAI", "OnlyMisses OpenAI: false"),
         ("users --> api -.->|?| db", "Waits db: true"),
@@ -129,7 +130,7 @@ fn no_default_causes_or_hides_an_outage() {
         ("users --> S3\nworker <--> S3", "worker", 40..=60),
         ("users --> edge --> nginx1 & nginx2 --> api", "nginx1", 0..=10),
         ("users --> api -->|lease / heartbeat| db", "db", 100..=100),
-        ("users --> api\nw[知识库 Web] --> api", "web", 40..=60),
+        ("users --> lb --> site & api1 & api2\napi1 --> db", "db", 40..=60),
         ("users --> api --> Sidekiq --> Kafka --> mailer", "kafka", 0..=0),
         ("Scraper --> Parser --> SQS", "sqs", 100..=100),
         ("users -->|POST /tickets| api -->|writes| db", "db", 100..=100),
@@ -141,6 +142,18 @@ fn no_default_causes_or_hides_an_outage() {
         let failures = failures_without(&flowchart(statements), lost);
         assert!(percent.contains(&failures), "{statements}: {failures}% without {lost}");
     }
+}
+
+#[test]
+fn the_last_noun_decides_in_a_title_of_two_scripts() {
+    assert_eq!(calls(&flowchart("users --> api\nw[知识库 Web] --> api").document), "users>api web>api");
+}
+
+#[test]
+fn an_arrow_to_a_proxy_without_a_backend_may_be_a_reply() {
+    let diagram = corrected(&flowchart("users --> nginx\napi --> nginx & db"), "from nginx to api", "Yes");
+    assert_eq!(calls(&diagram.document), "users>nginx nginx>api api>db");
+    assert_eq!(diagram.guesses.nodes[1].kind, Kind::Balancer);
 }
 
 #[test]

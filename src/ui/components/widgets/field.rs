@@ -101,7 +101,7 @@ pub fn format_value(FieldModel { value, unit, kind, .. }: &FieldModel) -> String
         Value::Text(text) if text.starts_with(|first: char| first.is_ascii_digit()) => match Micros::parse(text) {
             // "6.7s", not "6700ms".
             Ok(duration) if text.ends_with("ms") && duration >= Micros::secs(1) => {
-                format!("{}s", PlainNumber(duration.0 as f64 / 1e6))
+                format!("{}s", PlainNumber(duration.seconds()))
             }
             _ => text.to_string(),
         },
