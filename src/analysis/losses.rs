@@ -131,13 +131,12 @@ fn loss(target: Option<Target>, world: &World, profile: &Profile, normal: &Profi
     let typed = |(index, name): (usize, &Rc<str>)| (name.clone(), Outcomes::new(profile, Subject::Type(index), &span));
     let mut side_effects = vec![Harm::Backlog, Harm::FailedJobs, Harm::OptionalCalls];
     side_effects.retain(|harm| {
-        let [with, without] = [profile, normal].map(|run| harm.total(&harm.series(run)[span.clone()]));
+        let [actual, usual] = [profile, normal].map(|run| harm.series(run)[span.clone()].to_vec());
+        let [with, without] = [&actual, &usual].map(|series| harm.total(series));
         // With little traffic, a backlog that never clears may still be too small to count as an incident.
-        let series = harm.series(profile);
-        let waiting = &series[span.clone()];
-        let never_clears =
-            waiting.iter().all(|jobs| *jobs > without + 1.0) || waiting.is_sorted() && with > without + 1.0;
-        let persists = *harm == Harm::Backlog && never_clears;
+        let excess = Vec::from_iter(actual.iter().zip(&usual).map(|(actual, usual)| actual - usual));
+        let only_grows = excess.is_sorted() && excess.last().is_some_and(|jobs| *jobs > 1.0);
+        let persists = *harm == Harm::Backlog && (only_grows || actual.iter().all(|jobs| *jobs > without + 1.0));
         persists || harm.is_in(profile) && harm.exceeds(with, without)
     });
     let evidence = Evidence { world, actual: profile, reference: None, span: span.clone(), cause_end: span.end };

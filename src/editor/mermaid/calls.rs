@@ -350,11 +350,6 @@ impl Design {
         reached
     }
 
-    /// Returns whether a call publishes a job, which is asynchronous by nature. The caller still waits for the queue.
-    pub fn is_job(&self, call: &Arrow) -> bool {
-        self.kind(call.to) == Kind::Queue && self.kind(call.from) != Kind::External && !call.is_change
-    }
-
     pub fn has_call(&self, from: usize, to: usize) -> bool {
         self.callees(from).any(|callee| callee == to)
     }

@@ -25,10 +25,7 @@ pub fn replicas(label: &str) -> Option<Count> {
     let at = |index: usize| tokens.get(index).copied().unwrap_or(",");
     let is_noun = |index: usize| at(index).ends_with('s') && is_listed(REPLICA_WORDS, at(index));
     let mut vague = None;
-    for (index, token) in tokens.iter().enumerate() {
-        if NOT_COUNTS.contains(token) {
-            continue;
-        }
+    for (index, token) in tokens.iter().enumerate().filter(|(_, token)| !NOT_COUNTS.contains(token)) {
         let previous = at(index.wrapping_sub(1));
         let is_number = starts_with_digit(token);
         // In "Java 17 app servers", the number is a version.

@@ -26,6 +26,7 @@ pub enum Question {
     Pools,
     Routes,
     Waits,
+    Needs,
     Forwards,
     Guards,
     Bypasses,
@@ -50,6 +51,7 @@ impl Question {
             Pools => ([":::to-replicas", ":::to-services"], tr!("Are the callees of {from} replicas of one service?")),
             Routes => ([":::dispatcher", ":::server"], tr!("Does {from} pass each request to only one service?")),
             Waits => (["sync", "async"], tr!("Does {from} wait for {to}?")),
+            Needs => (["required", "optional"], tr!("Do requests to {from} fail if it cannot publish to {to}?")),
             Forwards => (["requests", "no requests"], tr!("Does {from} send user requests to {to}?")),
             Guards => (["all requests", "some requests"], tr!("Does every request to {from} need {to}?")),
             Bypasses => (["cache-aside", "read-through"], tr!("Do requests go directly to {to} while {from} is down?")),
@@ -189,13 +191,18 @@ impl Design {
             let is_moved = from != edge.to && self.kind(edge.from) == Kind::Balancer;
             let waits = arrow.mode != Mode::Asynchronous;
             let matters = self.kind(from).has_call_settings() && (self.kind(from) != Kind::Worker || !waits);
-            let is_job = self.is_job(arrow) || arrow.is_change && callee == Kind::Queue;
-            if !matters || is_tool || is_moved || arrow.is_settled || is_paired || is_job {
+            let has_outbox = self.calls_of(from).any(|call| has_word(&call.label, "outbox"));
+            let may_defer = !waits || has_outbox || self.kind(from) == Kind::External;
+            let is_stated = arrow.is_change || arrow.meanings.has_any(&[Meaning::Required, Meaning::Optional]);
+            if callee == Kind::Queue && matters && self.kind(from) != Kind::Worker && may_defer && !is_stated {
+                self.ask(Question::Needs, arrow, arrow.mode != Mode::Optional);
+            }
+            if !matters || is_tool || is_moved || arrow.is_settled || is_paired || callee == Kind::Queue {
                 continue;
             }
             // A service needs its stores, and its only callee.
             let is_side_call = !is_store && self.callees(from).count() > 1 && arrow.endpoints.is_empty();
-            if is_side_call || callee == Kind::Queue || (!waits || edge.is_dotted) && !self.is_cache_aside(to) {
+            if is_side_call || (!waits || edge.is_dotted) && !self.is_cache_aside(to) {
                 self.ask(Question::Waits, arrow, waits);
             }
         }

@@ -61,7 +61,8 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
             let shards = flowchart.callees(edge.from).into_iter().filter(is_shard).count();
             arrow.share = arrow.share.or((is_shard(&edge.to) && shards > 1).then(|| 1.0 / shards as f64));
         }
-        if callee == Kind::Queue && arrow.meanings.has(Meaning::Optional) {
+        let is_event = kinds[edge.from] == Kind::External && arrow.mode == Mode::Asynchronous && !arrow.is_settled;
+        if callee == Kind::Queue && (is_event || arrow.meanings.has(Meaning::Optional)) {
             arrow.mode = Mode::Optional;
         }
         if !arrow.is_settled && works_in_background(&guesses.nodes[edge.to]) {

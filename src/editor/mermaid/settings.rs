@@ -65,7 +65,8 @@ fn fallback_for(design: &Design, call: &Arrow) -> Option<usize> {
 
 /// Returns whether a mode can be set on a call. A cache lookup always is optional, and a job asynchronous.
 fn allows(design: &Design, call: &Arrow, mode: Mode) -> bool {
-    let is_implied = design.is_cache_aside(call.to) || design.is_job(call) && mode == Mode::Asynchronous;
+    let is_job = design.kind(call.to) == Kind::Queue && !call.is_change;
+    let is_implied = design.is_cache_aside(call.to) || is_job && mode == Mode::Asynchronous;
     design.kind(call.from).has_call_settings() && !is_implied
 }
 

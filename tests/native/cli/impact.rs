@@ -103,3 +103,14 @@ fn an_imported_design_survives_the_loss_of_one_replica() {
     let rows = Vec::from_iter(rows.map(|row| Vec::from_iter(row.split_whitespace()).join(" ")));
     assert_eq!(rows, ["only api-1 none", "only worker-1 none"]);
 }
+
+#[test]
+fn a_busy_queue_does_not_hide_the_backlog_of_a_quiet_one() {
+    let busy =
+        ["bots generator; config.rate = 18", "busy queue", "slow consumer; service_time.exponential.mean = '50ms'"];
+    let quiet = ["users generator; config.rate = 0.3", "quiet queue", "mailer consumer"];
+    let arrows = ["bots busy", "busy slow", "users quiet", "quiet mailer"];
+    let result = run_design("impact", &design(&[busy, quiet].concat(), &arrows, ""), &[]);
+    let row = result.success().lines().find(|row| row.starts_with("mailer")).expect("a row");
+    assert!(row.ends_with("none; jobs pile up"), "{row}");
+}
