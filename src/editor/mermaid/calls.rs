@@ -19,7 +19,7 @@ use super::meanings::Meaning;
 use super::notes::{Note, NoteKind};
 use super::push_unique;
 use super::questions::Question;
-use super::words::unique_name;
+use super::words::{has_word, unique_name};
 
 /// The workers of a group whose label gives no number. Each takes one job at a time.
 const DEFAULT_WORKERS: u32 = 2;
@@ -49,9 +49,8 @@ impl Design {
         // Of the arrows in a cycle, the one that is considered last is dropped.
         arrows.compact_sort_by_key(|arrow| {
             let is_inferred = arrow.direction == Direction::Inferred || arrow.is_change;
-            let is_webhook = design.kind(arrow.from) == Kind::External && arrow.mode == Mode::Asynchronous;
-            let may_be_reply = is_webhook || arrow.heads != Heads::One;
-            (is_inferred, design.follows_job(arrow, &depths), may_be_reply, depths[arrow.from])
+            let is_webhook = has_word(&arrow.label, "webhook callback") && design.kind(arrow.to) != Kind::External;
+            (is_inferred, is_webhook, design.follows_job(arrow, &depths), arrow.heads != Heads::One, depths[arrow.from])
         });
         for arrow in &arrows {
             for from in design.callers_for(arrow, &arrows) {

@@ -190,19 +190,18 @@ impl Design {
                 || self.calls.iter().any(|call| call.to == to && call.is_fallback || call.main == Some(to));
             let is_moved = from != edge.to && self.kind(edge.from) == Kind::Balancer;
             let waits = arrow.mode != Mode::Asynchronous;
-            let matters = self.kind(from).has_call_settings() && (self.kind(from) != Kind::Worker || !waits);
+            let serves_requests = matches!(self.kind(from), Kind::Service | Kind::External);
             let has_outbox = self.calls_of(from).any(|call| has_word(&call.label, "outbox"));
             let may_defer = !waits || has_outbox || self.kind(from) == Kind::External;
             let is_stated = arrow.is_change || arrow.meanings.has_any(&[Meaning::Required, Meaning::Optional]);
-            if callee == Kind::Queue && matters && self.kind(from) != Kind::Worker && may_defer && !is_stated {
+            if callee == Kind::Queue && serves_requests && may_defer && !is_stated {
                 self.ask(Question::Needs, arrow, arrow.mode != Mode::Optional);
             }
-            if !matters || is_tool || is_moved || arrow.is_settled || is_paired || callee == Kind::Queue {
-                continue;
-            }
+            let is_known = is_tool || is_moved || is_paired || arrow.is_settled || arrow.mode == Mode::Optional;
+            let matters = callee != Kind::Queue && (serves_requests || self.kind(from) == Kind::Worker && !waits);
             // A service needs its stores, and its only callee.
             let is_side_call = !is_store && self.callees(from).count() > 1 && arrow.endpoints.is_empty();
-            if is_side_call || (!waits || edge.is_dotted) && !self.is_cache_aside(to) {
+            if matters && !is_known && (is_side_call || (!waits || edge.is_dotted) && !self.is_cache_aside(to)) {
                 self.ask(Question::Waits, arrow, waits);
             }
         }

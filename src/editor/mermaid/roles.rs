@@ -62,7 +62,8 @@ pub fn assign(flowchart: &Flowchart, guesses: &mut Guesses) {
             arrow.share = arrow.share.or((is_shard(&edge.to) && shards > 1).then(|| 1.0 / shards as f64));
         }
         let is_event = kinds[edge.from] == Kind::External && arrow.mode == Mode::Asynchronous && !arrow.is_settled;
-        if callee == Kind::Queue && (is_event || arrow.meanings.has(Meaning::Optional)) {
+        let is_extra = has_word(&guesses.nodes[edge.to].title, "optional") && !arrow.is_settled;
+        if is_extra || callee == Kind::Queue && (is_event || arrow.meanings.has(Meaning::Optional)) {
             arrow.mode = Mode::Optional;
         }
         if !arrow.is_settled && works_in_background(&guesses.nodes[edge.to]) {

@@ -99,7 +99,7 @@ fn a_link_counts_with_the_parts_that_it_adds() {
 fn an_imported_design_survives_the_loss_of_one_replica() {
     let flowchart = "graph LR\nusers --> lb --> site & a[api x2]\na --> SQS --> worker";
     let result = run_design("impact", flowchart, &[]);
-    let rows = result.success().lines().filter(|row| row.starts_with("only"));
+    let rows = result.stdout.lines().filter(|row| row.starts_with("only"));
     let rows = Vec::from_iter(rows.map(|row| Vec::from_iter(row.split_whitespace()).join(" ")));
     assert_eq!(rows, ["only api-1 none", "only worker-1 none"]);
 }

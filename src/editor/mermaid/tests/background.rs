@@ -80,3 +80,9 @@ fn repeated_arrows_from_a_queue_share_its_added_worker() {
     let document = flowchart("users --> api & SQS\nSQS -->|orders| api\nSQS -->|refunds| api").document;
     assert_eq!(calls(&document), "users>api users>sqs sqs>worker worker>api");
 }
+
+#[test]
+fn a_cycle_through_a_partner_is_cut_at_its_webhook() {
+    let document = flowchart("users --> Messenger -->|webhook| api\napi --> SQS --> worker --> Messenger").document;
+    assert_eq!(calls(&document), "users>messenger clients>api api>sqs sqs>worker worker>messenger");
+}

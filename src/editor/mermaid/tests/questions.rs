@@ -135,6 +135,7 @@ fn no_default_causes_or_hides_an_outage() {
         ("users --> api -->|lease / heartbeat| db", "db", 100..=100),
         ("users --> lb --> site & api1 & api2\napi1 --> db", "db", 40..=60),
         ("users --> api --> Sidekiq --> Kafka --> mailer", "kafka", 0..=0),
+        ("users --> api --> db & s[(Index - optional)]", "index-optional", 0..=0),
         ("Scraper --> Parser --> SQS", "sqs", 100..=100),
         ("users -->|POST /tickets| api -->|writes| db", "db", 100..=100),
         ("users --> site -->|POST /tickets| api --> SQS", "sqs", 100..=100),
