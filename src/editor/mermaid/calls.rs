@@ -21,9 +21,6 @@ use super::push_unique;
 use super::questions::Question;
 use super::words::{has_word, unique_name};
 
-/// The workers of a group whose label gives no number. Each takes one job at a time.
-const DEFAULT_WORKERS: u32 = 2;
-
 #[derive(Default)]
 pub struct Design {
     /// One for each node of the flowchart, and then the added ones.
@@ -373,6 +370,7 @@ impl Design {
     }
 }
 
+/// Returns the replicas of a group whose label gives no number. A worker takes only one job at a time, so it gets two.
 fn default_count(kind: Kind) -> u32 {
-    if kind == Kind::Worker { DEFAULT_WORKERS } else { 1 }
+    if kind == Kind::Worker { 2 } else { 1 }
 }

@@ -90,14 +90,15 @@ fn fraction(design: &Design, call: &Arrow) -> f64 {
     // A service makes all its calls, and every consumer group gets every record.
     let chooses = !caller.kind.has_call_settings() && caller.kind != Kind::Log;
     let share = |call: &Arrow| call.share.unwrap_or(1.0);
+    let is_job = matches!(caller.kind, Kind::Service | Kind::External) && design.kind(call.to) == Kind::Queue;
+    let has_writers = design.calls.iter().any(|call| design.groups[call.from].only_writes);
     let mut carried = 0.0;
     for arrival in caller.arrivals.iter().filter(|arrival| carries(call, **arrival) && share(call) > 0.0) {
         let is_rival = |other: &&Arrow| carries(other, *arrival) && (!stays_local || is_local(other));
         let shares = if chooses { design.calls_of(call.from).filter(is_rival).map(share).sum() } else { 1.0 };
-        carried += design.weight(*arrival) * share(call) / shares;
+        let is_write = has_writers || arrival.is_some_and(|arrival| design.types[arrival].is_write == Some(true));
+        let selected = if is_job && !is_write && requests(design, call).is_none() { WRITE_FRACTION } else { 1.0 };
+        carried += selected * design.weight(*arrival) * share(call) / shares;
     }
-    let is_job = matches!(caller.kind, Kind::Service | Kind::External) && design.kind(call.to) == Kind::Queue;
-    let has_writers = design.calls.iter().any(|call| design.groups[call.from].only_writes);
-    let selected = if is_job && !has_writers && requests(design, call).is_none() { WRITE_FRACTION } else { 1.0 };
-    selected * carried / caller.arrivals.iter().map(|arrival| design.weight(*arrival)).sum::<f64>().max(1.0)
+    carried / caller.arrivals.iter().map(|arrival| design.weight(*arrival)).sum::<f64>().max(1.0)
 }

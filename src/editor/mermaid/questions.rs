@@ -94,21 +94,23 @@ impl Design {
     pub(super) fn ask_about_nodes(&mut self, flowchart: &Flowchart, guesses: &Guesses) {
         for (index, guess) in guesses.nodes.iter().enumerate().filter(|(_, guess)| !guess.is_declared) {
             let node = &flowchart.nodes[index];
+            let by_text = kind_by_text(flowchart, index);
             let callees: Vec<Kind> = self.callees(index).map(|callee| self.kind(callee)).collect();
             let has_stores = callees.iter().any(|kind| kind.is_store());
             let services = callees.iter().filter(|kind| matches!(kind, Kind::Service | Kind::Balancer)).count();
             let is_cache = self.is_cache_aside(index) && guesses.arrows.iter().all(|arrow| arrow.main != Some(index));
             let has_service = self.callers(index).any(|caller| self.kind(caller) == Kind::Service);
-            let is_named_store = matches!(kind_by_words(&guess.title), Some(Kind::Cache | Kind::Database))
-                || kind_by_text(flowchart, index) == Kind::Database;
+            let only_caches = has_word(&guess.title, "cache 缓存") && !node.text().contains(['/', '+', ',', '&']);
+            let is_named_store = by_text == Kind::Database || kind_by_words(&guess.title) == Some(Kind::Cache);
             let is_cdn = guess.kind == Kind::Balancer && has_word(node.text(), "cdn cloudfront cloudflare");
             // One word among several may be a coincidence, as in "Secret Santa draw".
             let mut callers = flowchart.callers(index).into_iter().filter(|caller| !guesses.nodes[*caller].is_passive);
             let is_long = words(&guess.title).len() > 1;
             let may_send = |caller| !guess.is_directory && (is_long || self.kind(caller).has_routes());
             let is_unsure = guess.kind == Kind::Worker || callers.any(may_send);
-            let may_be_tool = guess.is_passive && is_unsure || self.groups[index].is_side_entry;
             let may_be_client = self.may_be_client(flowchart, index, &callees);
+            let is_stranger = guess.kind == Kind::Clients && by_text == Kind::Service && !may_be_client;
+            let may_be_tool = guess.is_passive && is_unsure || is_stranger || self.groups[index].is_side_entry;
             let mut ask = |question, assumed| self.ask_about(question, [index; 2], assumed);
             if may_be_tool && Question::HasTraffic.answer(node).is_none() {
                 ask(Question::HasTraffic, !guess.is_passive);
@@ -122,7 +124,7 @@ impl Design {
                 ask(Question::Broadcasts, guess.kind == Kind::Log);
             } else if guess.kind == Kind::Queue && is_named_store {
                 ask(Question::IsQueue, true);
-            } else if is_cache && has_service && !has_word(&guess.title, "cache 缓存") {
+            } else if is_cache && has_service && !only_caches {
                 ask(Question::IsCache, true);
             } else if is_cdn && callees.len() == 1 {
                 ask(Question::Caches, false);

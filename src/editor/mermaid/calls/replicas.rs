@@ -27,7 +27,7 @@ impl Design {
     pub(super) fn merge_replicas(&mut self, chart: &Flowchart, guesses: &Guesses, arrows: &mut Vec<Arrow>) {
         let mut group_of: Vec<usize> = (0..guesses.nodes.len()).collect();
         for replica in 0..guesses.nodes.len() {
-            let Some(primary) = primary_of(chart, guesses, replica).map(|node| group_of[node]) else { continue };
+            let primary = primary_of(chart, guesses, replica).map_or(replica, |node| group_of[node]);
             if primary == replica {
                 continue;
             }

@@ -86,3 +86,14 @@ fn a_cycle_through_a_partner_is_cut_at_its_webhook() {
     let document = flowchart("users --> Messenger -->|webhook| api\napi --> SQS --> worker --> Messenger").document;
     assert_eq!(calls(&document), "users>messenger clients>api api>sqs sqs>worker worker>messenger");
 }
+
+#[test]
+fn the_rate_allows_for_a_type_whose_requests_all_create_jobs() {
+    let rate = |method: &str| {
+        let diagram = flowchart(&format!(
+            "users --> site\nusers -->|{method} /orders| api --> db & SQS\nSQS --> worker --> Stripe"
+        ));
+        diagram.document.groups[0].config.get("rate").expect("a rate").to_string().parse::<f64>().expect("a number")
+    };
+    assert!(rate("POST") < rate(""));
+}

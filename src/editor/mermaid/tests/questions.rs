@@ -40,6 +40,8 @@ fn a_click_and_the_printed_label_settle_a_question_alike() {
         ("users --> api --> SQS\nb[Celery Beat] -->|?| SQS", "Reverses SQS: true"),
         ("users --> api\napi <-->|?| s[Stock service]", "Reverses Stock service: false"),
         ("users --> api --> d[(Telemetry DB)]?", "HasTraffic Telemetry DB: false"),
+        ("users --> lb --> api\nc[Renewal sidecar]? --> lb", "HasTraffic Renewal sidecar: true"),
+        ("users --> api --> db & r[Redis cache/locks]?", "IsCache Redis cache/locks: true"),
         ("users --> c[CDN]? --> api", "Caches CDN: false"),
         ("users --> api --> cache\napi -->|sync ?| OpenAI", "OnlyMisses OpenAI: false"),
         ("users --> api -.->|?| db", "Waits db: true"),
