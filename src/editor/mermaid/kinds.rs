@@ -7,6 +7,7 @@ use crate::model::CallRole;
 
 use super::arrows::Arrow;
 use super::flowchart::{Edge, Flowchart, Heads, Shape};
+use super::meanings::{Meaning, Meanings};
 use super::words::{has_word, is_listed, split, words};
 
 /// The maximum replicas of a group. Those of a database or a log form a full mesh, and have a lower limit.
@@ -217,6 +218,7 @@ pub(super) fn kind_by_words(phrase: &str) -> Option<Kind> {
         (Some(Kind::Service), _) if has_word(phrase, "console frontend ui") => Some(Kind::Service),
         (None | Some(Kind::Service | Kind::Database | Kind::External), Some(product)) => Some(product),
         (Some(Kind::Database), _) if words.last().is_some_and(|last| is_listed(FRONTEND_WORDS, last)) => None,
+        (Some(Kind::Limiter), _) if has_word(phrase, "gateway balancer proxy") => Some(Kind::Balancer),
         (Some(Kind::Queue), Some(Kind::Log)) => Some(Kind::Log),
         (Some(Kind::Service), _) if has_word(phrase, "external party") => Some(Kind::External),
         (Some(Kind::Service), _) if is_client_app => Some(Kind::Clients),
@@ -231,11 +233,11 @@ fn kind_by_arrows(flowchart: &Flowchart, node: usize, kinds: &[Kind]) -> Kind {
         .map(|nodes| nodes.into_iter().map(|other| kinds[other]).collect::<Vec<_>>());
     // A worker without a queue takes its jobs from the Redis that it points to.
     let polls = |worker: usize, cache: usize| {
-        let callees = flowchart.callees(worker);
+        let may_poll = |edge: &Edge| kinds[edge.to] == Kind::Queue && !Meanings::of(&edge.label).has(Meaning::AsDrawn);
         (kinds[worker], kinds[cache]) == (Kind::Worker, Kind::Cache)
             && flowchart.callers(worker).is_empty()
-            && callees.contains(&cache)
-            && callees.iter().all(|other| kinds[*other] != Kind::Queue)
+            && flowchart.callees(worker).contains(&cache)
+            && !edges.iter().any(|edge| edge.from == worker && may_poll(edge))
     };
     let stores = callees.iter().filter(|kind| kind.is_store()).count();
     let has_queue = edges.iter().any(|edge| edge.to == node && matches!(kinds[edge.from], Kind::Queue | Kind::Cache));

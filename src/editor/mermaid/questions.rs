@@ -101,7 +101,7 @@ impl Design {
             let is_cache = self.is_cache_aside(index) && guesses.arrows.iter().all(|arrow| arrow.main != Some(index));
             let has_service = self.callers(index).any(|caller| self.kind(caller) == Kind::Service);
             let only_caches = has_word(&guess.title, "cache 缓存") && !node.text().contains(['/', '+', ',', '&']);
-            let is_named_store = by_text == Kind::Database || kind_by_words(&guess.title) == Some(Kind::Cache);
+            let is_store = matches!(kind_by_words(&guess.title).unwrap_or(by_text), Kind::Cache | Kind::Database);
             let is_cdn = guess.kind == Kind::Balancer && has_word(node.text(), "cdn cloudfront cloudflare");
             // One word among several may be a coincidence, as in "Secret Santa draw".
             let mut callers = flowchart.callers(index).into_iter().filter(|caller| !guesses.nodes[*caller].is_passive);
@@ -122,7 +122,7 @@ impl Design {
                 ask(Question::Routes, true);
             } else if guess.kind.role() == Kind::Queue && callees.len() > 1 {
                 ask(Question::Broadcasts, guess.kind == Kind::Log);
-            } else if guess.kind == Kind::Queue && is_named_store {
+            } else if guess.kind == Kind::Queue && is_store {
                 ask(Question::IsQueue, true);
             } else if is_cache && has_service && !only_caches {
                 ask(Question::IsCache, true);

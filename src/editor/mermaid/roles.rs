@@ -249,10 +249,8 @@ fn fallback_threshold(flowchart: &Flowchart, guesses: &Guesses, arrow: &Arrow) -
 fn main_of(flowchart: &Flowchart, guesses: &Guesses, index: usize, needed: u32) -> Option<usize> {
     let edge = &flowchart.edges[index];
     let (caller, own) = (&guesses.nodes[edge.from], &guesses.nodes[edge.to]);
-    let is_similar = |kind: Kind| {
-        let is_service = |kind: Kind| matches!(kind, Kind::Service | Kind::External);
-        kind.role() == own.kind.role() || is_service(kind) && is_service(own.kind)
-    };
+    let is_service = |kind: Kind| matches!(kind, Kind::Service | Kind::External);
+    let is_similar = |kind: Kind| kind.role() == own.kind.role() || is_service(kind) && is_service(own.kind);
     // The arrow may start at the main callee, as in "Stripe → Adyen".
     let is_stand_in = needed == ANY_CALLEE || caller.kind == Kind::External;
     if is_similar(caller.kind)

@@ -134,6 +134,7 @@ fn a_passing_word_does_not_take_a_service_off_the_path() {
             ("api --> n[Customer Care<br>Service]", "Service"),
             ("api --> n[Planner<br>tools, routing] --> a & b", "Service"),
             ("api --> n[Recall<br>Milvus + ranking] --> db", "Service"),
+            ("api --> n[Gateway + rate limiter] --> a & b", "Balancer"),
             ("api --> n[Edge<br>nginx] --> a & b", "Balancer"),
         ],
         |diagram| format!("{:?}", diagram.guesses.nodes[2].kind),

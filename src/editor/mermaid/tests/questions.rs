@@ -42,6 +42,7 @@ fn a_click_and_the_printed_label_settle_a_question_alike() {
         ("users --> api --> d[(Telemetry DB)]?", "HasTraffic Telemetry DB: false"),
         ("users --> lb --> api\nc[Renewal sidecar]? --> lb", "HasTraffic Renewal sidecar: true"),
         ("users --> api --> db & r[Redis cache/locks]?", "IsCache Redis cache/locks: true"),
+        ("users --> api --> p[Postgres<br>job queue]? --> worker", "IsQueue Postgres: true"),
         ("users --> c[CDN]? --> api", "Caches CDN: false"),
         ("users --> api --> cache\napi -->|sync ?| OpenAI", "OnlyMisses OpenAI: false"),
         ("users --> api -.->|?| db", "Waits db: true"),
@@ -182,6 +183,10 @@ fn a_worker_finds_its_queue_behind_a_service_and_beside_monitoring() {
             (
                 "api --> SQS\nStripe -->|webhook| api\nworker --> SQS & Stripe",
                 "users>api api>sqs sqs>worker worker>stripe",
+            ),
+            (
+                "api --> Redis\nSidekiq --> Redis\nSidekiq -->|as drawn| NATS",
+                "users>api api>redis redis>sidekiq sidekiq>nats nats>worker",
             ),
             ("api --> SQS\nworker -->|polls| api", "users>api api>sqs sqs>worker"),
             ("api --> Redis\nworker --> Redis\nPrometheus --> worker", "users>api api>redis redis>worker"),
