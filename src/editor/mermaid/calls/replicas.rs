@@ -10,7 +10,7 @@ impl Design {
     /// Gives the calls of a pool's first replica to the others, if the flowchart draws them only once.
     pub(super) fn share_calls_among_copies(&mut self) {
         for Arrow { from: proxy, to: copy, line, .. } in self.calls.clone() {
-            let is_pool = !self.has_different_services(proxy);
+            let is_pool = self.kind(proxy).has_routes() && !self.has_different_services(proxy);
             let is_alike = |other| is_pool || self.service_of(other) == self.service_of(copy);
             let first = self.callees(proxy).find(|other| is_alike(*other) && !self.is_leaf(*other)).unwrap_or(copy);
             let is_bare = self.is_leaf(copy) && !self.groups[copy].is_declared && self.kind(copy) == self.kind(first);
