@@ -149,7 +149,7 @@ impl Meanings {
     }
 }
 
-/// A word in lowercase, or two that belong together, such as "fall back" or "not required".
+/// A word in lowercase, or two that belong together, such as "fall back", "not required" or "reversed payments".
 pub struct Term {
     pub text: String,
     /// Empty if it is unknown.
@@ -194,7 +194,7 @@ fn push_word(terms: &mut Vec<Term>, word: String) {
             meanings.add_if(is_negated && own.has(one), &[other]);
             meanings.add_if(is_negated && own.has(other), &[one]);
         }
-        if is_negated || !meanings.is_empty() {
+        if is_negated || !meanings.is_empty() || previous.meanings.has(Meaning::Reversed) && own.is_empty() {
             previous.text = format!("{} {word}", previous.text);
             previous.meanings = meanings;
             return;

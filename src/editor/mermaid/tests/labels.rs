@@ -88,6 +88,7 @@ fn every_word_of_a_label_has_an_effect_or_is_reported() {
             ("api -->|async, optional| SQS", "optional"),
             ("api -->|async, timeout 200ms| ads", "asynchronous [timeout 200ms]"),
             ("api -->|optional, 3 retries| ads", "optional [retries]"),
+            ("api -->|reversed payments| ads", "[reversed payments]"),
             ("api -->|150%| ads", "[150%]"),
             ("api -->|async| Redis", "[async]"),
             ("api -->|async| ads\napi --> ads", "[async]"),
