@@ -5,4 +5,5 @@ mod format;
 mod fuzz;
 mod older_engines;
 mod presets;
+mod released;
 mod sharing;
