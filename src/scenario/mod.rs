@@ -99,7 +99,7 @@ pub(crate) use recording::{CheckOutcome, History, Syntax};
 pub use recording::{Recording, RecordingOptions};
 pub(crate) use run::Quantity;
 pub(crate) use run::{Experiment, Outcome, Values};
-pub use run::{MAX_VIOLATIONS, Run, Sink, SkippedAction};
+pub use run::{MAX_VIOLATIONS, RequestCounts, Run, Sink, SkippedAction};
 pub use search::SearchIndex;
 pub(crate) use settings::EVENTS_SETTING;
 pub use tree::{MAX_NESTING, Tree};

@@ -8,6 +8,7 @@ mod faults;
 mod group_faults;
 mod measurements;
 mod overrides;
+mod requests;
 mod rollout;
 mod snapshot;
 mod verdicts;
@@ -34,6 +35,7 @@ use faults::PlanState;
 use group_faults::GroupFaults;
 pub(crate) use measurements::{Quantity, Values};
 use overrides::Overrides;
+pub use requests::RequestCounts;
 pub use verdicts::SkippedAction;
 
 /// The number of violations that a run stores. Later ones are only counted, except for the first of each check.

@@ -181,7 +181,7 @@ impl Timeline {
         &self.document
     }
     /// Returns the document with the parts that have been added or removed up to the cursor.
-    pub(crate) fn grown_document(&self) -> Rc<Document> {
+    pub fn grown_document(&self) -> Rc<Document> {
         self.run.grown_document().map_or_else(|| self.document.clone(), Rc::new)
     }
     pub fn seed(&self) -> u64 {

@@ -1,0 +1,27 @@
+//! The totals of a run's ledger.
+
+use super::Run;
+
+/// The requests of a run's clients, without optional calls.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RequestCounts {
+    pub started: u64,
+    pub answered: u64,
+    pub failed: u64,
+    pub waiting: u64,
+}
+
+impl Run {
+    /// Counts the requests so far. Each one that has started is answered, has failed or waits.
+    pub fn request_counts(&self) -> RequestCounts {
+        let waiting = self.ledger.open().filter(|(_, entry)| !self.ledger.is_optional(entry)).count() as u64;
+        let mut counts = RequestCounts { waiting, ..RequestCounts::default() };
+        for class in self.ledger.classes().iter().filter(|class| !class.kind.is_optional) {
+            counts.started += class.started;
+            counts.answered += class.answered;
+            counts.failed += class.failed;
+        }
+        counts
+    }
+}

@@ -1,0 +1,1 @@
+//! Short visits for the places where features meet.
