@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampledInDevelopment } from "./dist.mjs";
 import { setUp, wrong } from "./harness.mjs";
 import { sampled } from "./sample.mjs";
 import { STATES } from "./states.mjs";
@@ -9,7 +10,7 @@ import { STATES } from "./states.mjs";
 const stage = await setUp();
 
 // In dark colours; language.test.mjs sees the light ones, in Chinese.
-for (const [name, link, reach] of sampled(STATES, 6)) {
+for (const [name, link, reach] of sampledInDevelopment(sampled(STATES, 6), 2)) {
   test(name, async (t) => {
     const page = await stage.open(t, link, { theme: "dark" });
     await reach(page);

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampledInDevelopment } from "./dist.mjs";
 import { setUp, wrong } from "./harness.mjs";
 import { click, component, componentIs, openTools, place, settled, sticksOut } from "./gestures.mjs";
 import { hurried, playUntil } from "./playback.mjs";
@@ -32,7 +33,7 @@ const controls = (page) =>
       .map((each) => each.textContent.trim() || each.ariaLabel),
   );
 
-for (const [device, options] of Object.entries({ projector: PROJECTOR, phone: PHONE })) {
+for (const [device, options] of sampledInDevelopment(Object.entries({ projector: PROJECTOR, phone: PHONE }), 2, 1)) {
   test(`the first screen asks one question, and one action answers it: ${device}`, async (t) => {
     const page = await open(t, "", options);
     await page.getByText("See how distributed systems work").waitFor();

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampledInDevelopment } from "./dist.mjs";
 import { screenshot, setUp, started, wrong } from "./harness.mjs";
 import { click, seldom, standAt } from "./gestures.mjs";
 import { STATES } from "./states.mjs";
@@ -38,7 +39,7 @@ test("who chooses Chinese reads Chinese, also after the page was loaded again", 
 });
 
 // In light colours; axe.test.mjs sees the dark ones, and samples other states.
-for (const [name, link, reach] of sampled(STATES, 4, 1)) {
+for (const [name, link, reach] of sampledInDevelopment(sampled(STATES, 4, 1), 3)) {
   test(`in Chinese, ${name}`, async (t) => {
     const query = link.startsWith("?") ? link.replace("#", "&lang=zh-Hans#") : `?lang=zh-Hans${link}`;
     const page = await stage.open(t, query);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
+import { sampledInDevelopment } from "./dist.mjs";
 import { setUp } from "./harness.mjs";
 import { sampled } from "./sample.mjs";
 import { settled } from "./gestures.mjs";
@@ -65,7 +66,7 @@ test("the pictures have the room that `faultline lesson` checks them in", async 
   }
 });
 
-for (const name of sampled(names, 36, 9)) {
+for (const name of sampledInDevelopment(sampled(names, 36, 9), 2)) {
   test(`every step fits and reaches its result: ${name}`, { timeout: 600_000 }, async (t) => {
     const page = await stage.open(t, `#1.${name}`, { firstVisit: true, ...SIZES[1] });
     const picker = page.locator(".step-picker select");

@@ -4,16 +4,18 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { deflateRawSync, gzipSync } from "node:zlib";
+import { IS_RELEASE, RELEASE_ONLY, sampledInDevelopment } from "./dist.mjs";
 import { clock } from "./gestures.mjs";
 import { DIST, serve, setUp, started, STRICT_CSP, visit, wrong } from "./harness.mjs";
 import { sampled } from "./sample.mjs";
 
-const WASM = "/faultline_bg.wasm.xz";
+const WASM = IS_RELEASE ? "/faultline_bg.wasm.xz" : "/faultline_bg.wasm";
+const WASM_SCRIPT = "/faultline_bg.wasm.js";
 const never = () => {};
 /** Its host never answers requests for the wasm, so the loading screen stays. */
 const stage = await setUp({
   csp: STRICT_CSP,
-  pages: { [WASM]: never, [WASM.replace(".xz", ".js")]: never },
+  pages: { [WASM]: never, [WASM_SCRIPT]: never },
 });
 
 const packed = (name, content) => `#1z~${name}~${deflateRawSync(JSON.stringify(content)).toString("base64url")}.end`;
@@ -90,7 +92,7 @@ test("every form of link shows its scenario's poster, and another run's is label
     ["#%221%7Equorum.at%7E1s.end%22", "quorum/run", EXAMPLE],
     ["?embed=1&t=5#1.pbft", "pbft/run", EXAMPLE],
   ];
-  for (const [link, name, note] of cases) {
+  for (const [link, name, note] of sampledInDevelopment(cases, 3)) {
     await page.goto("about:blank");
     await page.goto(`${stage.host.url}/${link}`);
     assert.equal(await poster(page.locator("#boot img")), `${name}.svg`, link);
@@ -252,15 +254,16 @@ async function brokenHost(t, path, how) {
     "ends early": (_, response) => response.writeHead(200, { "Content-Type": type }).end(half),
   };
   // The wasm has a second source.
-  const paths = [path, path.replace(".xz", ".js")];
+  const paths = path === WASM ? [WASM, WASM_SCRIPT] : [path];
   const pages = Object.fromEntries(paths.map((broken) => [broken, answers[how]]));
   return { ...(await host(t, { root: DIST, pages })), repair: () => paths.forEach((broken) => delete pages[broken]) };
 }
 
 const PARTS = [WASM, "/faultline.js", "/xz.js", "/boot.js", "/style.css", "/scenarios/raft.js", "/lang/zh-Hans.js"];
+const RELEASE_PARTS = ["/xz.js", "/scenarios/raft.js"];
 const FAILURES = [...PARTS.flatMap((path) => [[path, "fails"], [path, "ends early"]]), [WASM, "breaks off"]];
 for (const [path, how] of sampled(FAILURES, 5)) {
-  test(`if ${path} ${how}, the page says so, and Retry starts it`, async (t) => {
+  test(`if ${path} ${how}, the page says so, and Retry starts it`, RELEASE_PARTS.includes(path) ? RELEASE_ONLY : {}, async (t) => {
     const app = await brokenHost(t, path, how);
     const page = await openFailing(t, `${app.url}/${path.includes("lang") ? "?lang=zh-Hans" : ""}#1.raft`);
     const alert = page.getByRole("alert").filter({ hasText: "could not be downloaded" });
@@ -273,7 +276,7 @@ for (const [path, how] of sampled(FAILURES, 5)) {
   });
 }
 
-test("a scenario that fails to download later leaves the run as it is, and opens after Retry", async (t) => {
+test("a scenario that fails to download later leaves the run as it is, and opens after Retry", RELEASE_ONLY, async (t) => {
   const app = await brokenHost(t, "/scenarios/paxos.js", "fails");
   const page = await openFailing(t, `${app.url}/#1.raft`);
   await page.locator("#scenario").selectOption("paxos");
@@ -299,5 +302,5 @@ for (const [path, where] of [[WASM, (page) => page.frameLocator("iframe.runs")],
 test("the app starts from the script if the host refuses the wasm", async (t) => {
   const app = await host(t, { root: DIST, pages: { [WASM]: (_, response) => response.writeHead(403).end() } });
   await started(await openFailing(t, app.url));
-  assert(app.requests.includes("/faultline_bg.wasm.js"));
+  assert(app.requests.includes(WASM_SCRIPT));
 });

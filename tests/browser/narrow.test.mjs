@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampledInDevelopment } from "./dist.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { clockPasses, componentIs, place, seldom, spot, standAt, sticksOut } from "./gestures.mjs";
 import { openWithTasks } from "./task-lesson.mjs";
@@ -10,7 +11,7 @@ const stage = await setUp();
 
 const PHONE = { width: 390, height: 844, hasTouch: true, isMobile: true };
 
-for (const theme of ["light", "dark"]) {
+for (const theme of sampledInDevelopment(["light", "dark"], 2)) {
   test(`nothing sticks out at any width, ${theme}`, async (t) => {
     const page = await stage.open(t, "", { theme });
     await clockPasses(page, 0.2);

@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
+import { RELEASE_ONLY } from "./dist.mjs";
 import { DIST, serve, setUp, started, visit } from "./harness.mjs";
 import { clock, clockPasses, componentIs, pause, press, standAt } from "./gestures.mjs";
 
@@ -29,7 +30,7 @@ const kept = (page) => page.evaluate(async () => void (await navigator.serviceWo
 const scopes = (page) =>
   page.evaluate(async () => (await navigator.serviceWorker.getRegistrations()).map((registration) => registration.scope));
 
-test("after the first visit it works without a connection", async (t) => {
+test("after the first visit it works without a connection", RELEASE_ONLY, async (t) => {
   const { page, errors, host, url } = await elsewhere(t);
   await page.goto(url);
   await started(page);
@@ -55,7 +56,7 @@ test("after the first visit it works without a connection", async (t) => {
   assert.deepEqual(others, []);
 });
 
-test("a new version is offered, and whoever takes it stands where they stood", async (t) => {
+test("a new version is offered, and whoever takes it stands where they stood", RELEASE_ONLY, async (t) => {
   const pages = {};
   const { page, url } = await elsewhere(t, pages);
   await page.goto(url);

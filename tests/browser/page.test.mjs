@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampledInDevelopment } from "./dist.mjs";
 import { setUp, STRICT_CSP, serve, started } from "./harness.mjs";
 
 const stage = await setUp({ csp: STRICT_CSP });
@@ -10,7 +11,7 @@ test("the page starts without an error, under a strict content security policy",
   assert(!stage.host.requests.some((path) => path.endsWith(".wasm.js")), "the packed wasm is only for frames that need it");
 });
 
-for (const cors of [false, true]) {
+for (const cors of sampledInDevelopment([false, true], 2)) {
   test(`a sandboxed frame starts from a host ${cors ? "with" : "without"} CORS headers`, async (t) => {
     const host = await serve({ root: stage.root, cors, csp: STRICT_CSP });
     const blog = await serve({

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampledInDevelopment } from "./dist.mjs";
 import { click, component, componentIs, later, pause, place, press, sticksOut } from "./gestures.mjs";
 import { serve, setUp, started, wrong } from "./harness.mjs";
 
@@ -23,7 +24,7 @@ async function open(t, name, options = DESKTOP, query = "") {
   return page;
 }
 
-for (const [device, options] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {
+for (const [device, options] of sampledInDevelopment(Object.entries({ desktop: DESKTOP, phone: PHONE }), 2)) {
   test(`a visitor breaks a system, reads what that did, and repairs it: ${device}`, async (t) => {
     const page = await open(t, "balancing", options);
     const choose = async (name, action) => {
@@ -53,7 +54,7 @@ for (const [device, options] of Object.entries({ desktop: DESKTOP, phone: PHONE 
   });
 }
 
-for (const [device, options] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {
+for (const [device, options] of sampledInDevelopment(Object.entries({ desktop: DESKTOP, phone: PHONE }), 2, 1)) {
   test(`in a playground, one spot keeps adding servers, and a dead one carries its restart: ${device}`, async (t) => {
     const page = await stage.open(t, "#1~balancing.view~playground.end", options);
     await page.getByText("slowed 14×").waitFor();
@@ -72,7 +73,7 @@ for (const [device, options] of Object.entries({ desktop: DESKTOP, phone: PHONE 
   });
 }
 
-for (const [device, options] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {
+for (const [device, options] of sampledInDevelopment(Object.entries({ desktop: DESKTOP, phone: PHONE }), 2)) {
   test(`one click replays the visitor's fault with a remedy, and its link and embed have both runs: ${device}`, async (t) => {
     const page = await stage.open(t, "#1~cloud.view~playground.end", options);
     await button(page, "Take zone A down").click();

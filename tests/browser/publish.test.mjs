@@ -8,12 +8,14 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { IS_RELEASE, RELEASE_ONLY } from "./dist.mjs";
 import { serve, setUp, started } from "./harness.mjs";
 import { download, share } from "./sharing.mjs";
 
 const tools = fileURLToPath(new URL("../../tools/", import.meta.url));
 const { unzipSync } = createRequire(tools)("fflate");
 const hugo = execFileSync("sh", [join(tools, "setup.sh"), "where", "hugo"], { encoding: "utf8" }).trim();
+const NO_HUGO = { skip: "Hugo is not installed" };
 const stage = await setUp();
 const PLAY = "#1~balancing.view~playground.end";
 const CAPTION = '"a" <b>&amp;</b> {{< x >}} `y` \\';
@@ -80,10 +82,11 @@ test("Share warns of a local address, and remembers a public one", async (t) => 
   await share(page, "Your own site");
   assert.match(await page.locator("#embedding").inputValue(), /^<script src="https:\/\/example\.org\/lab\/embed\.js"/);
   await enter("");
-  await page.getByRole("button", { name: "Download the zip" }).waitFor();
+  if (IS_RELEASE) await page.getByRole("button", { name: "Download the zip" }).waitFor();
+  else await page.getByText("make serve-release").waitFor();
 });
 
-test("a zip made on disk opens with a double click, and from any folder of a site", async (t) => {
+test("a zip made on disk opens with a double click, and from any folder of a site", RELEASE_ONLY, async (t) => {
   const root = scratch(t);
   const author = await stage.goto(t, pathToFileURL(join(stage.root, "index.html")) + PLAY);
   await started(author);
@@ -105,7 +108,7 @@ test("a zip made on disk opens with a double click, and from any folder of a sit
   }
 });
 
-test("figures of each kind share one engine in a Hugo site under a subpath", { skip: !hugo && "Hugo is not installed" }, async (t) => {
+test("figures of each kind share one engine in a Hugo site under a subpath", hugo ? RELEASE_ONLY : NO_HUGO, async (t) => {
   const site = scratch(t);
   const codes = [];
   for (const link of ["#1~raft.kill~server-1~6s.at~9s.end", "?lang=zh-Hans#1~quorum.step~1.end", "#1.write-echo"]) {

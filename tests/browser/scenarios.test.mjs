@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampledInDevelopment } from "./dist.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { sampledScenarios } from "./sample.mjs";
 import { clockPasses, pause, sticksOut } from "./gestures.mjs";
@@ -36,7 +37,7 @@ test("every scenario runs for three seconds and is all there, on a desk and on a
   const page = await stage.open(t, "", { width: 1440, height: 900 });
   const names = await sampledScenarios(page);
   assert(names.length >= 8, `${names.length} scenarios in the list`);
-  for (const name of names) {
+  for (const name of sampledInDevelopment(names, 3)) {
     await page.setViewportSize({ width: 1440, height: 900 });
     await page.locator("#scenario").selectOption(name);
     await page.waitForFunction(() => parseFloat(document.querySelector("#clock").textContent) < 3);

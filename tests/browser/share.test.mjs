@@ -155,6 +155,7 @@ test("a scenario is fetched from another host, which is named, and what cannot b
 test("what is no link is told in a sentence, and the chat runs", async (t) => {
   const maker = await stage.open(t);
   const link = fragment(await shared(maker));
+  await maker.close();
   const flipped = link.slice(0, 20) + (link[20] === "a" ? "b" : "a") + link.slice(21);
   const broken = {
     "without its end": [link.slice(0, -6), /incomplete|end is missing|copied whole/i],

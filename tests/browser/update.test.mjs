@@ -5,6 +5,7 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { extname, join } from "node:path";
 import { test } from "node:test";
+import { RELEASE_ONLY } from "./dist.mjs";
 import { pause } from "./gestures.mjs";
 import { DIST, serve, setUp, started, visit } from "./harness.mjs";
 import { LONG_ONLY } from "./sample.mjs";
@@ -12,7 +13,7 @@ import { LONG_ONLY } from "./sample.mjs";
 const stage = await setUp();
 
 const PATHS = readdirSync(DIST, { recursive: true }).filter((path) => statSync(join(DIST, path)).isFile());
-const BUILT = /const VERSION = "(\w+)"/.exec(readFileSync(join(DIST, "offline.js"), "utf8"))[1];
+const BUILT = /const VERSION = "(\w+)"/.exec(readFileSync(join(DIST, "offline.js"), "utf8"))?.[1];
 const [OLD, NEW] = ["1".repeat(16), "2".repeat(16)];
 const TYPES = { ".css": "text/css", ".html": "text/html", ".js": "text/javascript", ".svg": "image/svg+xml", ".xz": "application/x-xz" };
 /** An entry of the service worker's list of files. */
@@ -57,7 +58,7 @@ async function hostSite(t, isShared = () => false) {
   const { page } = await visit(stage.browser, "about:blank", { serviceWorkers: "allow" });
   const context = page.context();
   t.after(() => context.close());
-  context.setDefaultTimeout(20_000);
+  context.setDefaultTimeout(60_000);
 
   /** Opens the app in a new tab, and waits until the tab has registered the worker and the worker is active. */
   const openTab = async () => {
@@ -175,7 +176,7 @@ test("a tab of the old version still gets its files after a failed and then a su
   assert.equal(script, release(OLD).get("film.js").toString());
 });
 
-test("every file is updated behind a shared cache that ignores no-cache", async (t) => {
+test("every file is updated behind a shared cache that ignores no-cache", RELEASE_ONLY, async (t) => {
   const site = await hostSite(t, allButEntryPoints);
   const tab = await controlledTab(site);
   site.files = release(NEW);
@@ -225,7 +226,7 @@ test("a cached page never gets code of another version from the host", LONG_ONLY
   await assert.rejects(tab.evaluate((url) => fetch(url), `film.js?v=${NEW}`), /Failed to fetch/);
 });
 
-test("every page requests its scripts, styles and search index with the build's version", async (t) => {
+test("every page requests its scripts, styles and search index with the build's version", RELEASE_ONLY, async (t) => {
   const page = await stage.goto(t, "about:blank");
   const requested = new Set();
   page.on("request", (request) => requested.add(request.url().replace(`${stage.host.url}/`, "")));
