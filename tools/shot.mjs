@@ -11,7 +11,8 @@ import { serve } from "./server.mjs";
 const { URL: url = "", OUT = "shot.png", W = "1280", H = "800", THEME = "light", MOTION = "yes", DO = "" } = process.env;
 
 const host = await serve({ root: DIST });
-const browser = await launch();
+// With the system's fonts, because those of the tests have no Chinese.
+const browser = await launch([], process.env);
 const { page, errors } = await visit(browser, /^\w+:\/\//.test(url) ? url : `${host.url}/${url}`, {
   width: Number(W),
   height: Number(H),

@@ -16,28 +16,31 @@ import { createRequire } from "node:module";
 import { after } from "node:test";
 import { fileURLToPath } from "node:url";
 import { serve } from "../../tools/server.mjs";
+import { DIST } from "./dist.mjs";
+import { browserEnvironment, REGION } from "./environment.mjs";
 import { settled } from "./gestures.mjs";
 import { limitFrameRate } from "./playback.mjs";
 import { IS_LONG } from "./sample.mjs";
 
-export { serve };
+export { DIST, serve };
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
 const where = (part) => execFileSync("sh", [here("../../tools/setup.sh"), "where", part], { encoding: "utf8" }).trim();
 
-/** An npm package: they live outside the checkout, where `import` does not look. */
-export const load = createRequire(`${where("npm")}/`);
+const PACKAGES = where("npm");
 
-export const DIST = process.env.FAULTLINE_DIST ?? here("../../dist");
+/** An npm package: they live outside the checkout, where `import` does not look. */
+export const load = createRequire(`${PACKAGES}/`);
 
 /** The strictest policy that the page promises to start under. */
 export const STRICT_CSP =
   "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; connect-src 'self'";
 
 /** The Chromium that is here, headless. */
-export function launch(flags = []) {
+export function launch(flags = [], env = browserEnvironment(PACKAGES)) {
   return load("playwright-core").chromium.launch({
     executablePath: where("browser"),
+    env,
     args: [
       ...flags,
       "--disable-quic",
@@ -80,6 +83,7 @@ export async function visit(browser, url, { width = 1280, height = 800, theme = 
     reducedMotion: reducedMotion ? "reduce" : "no-preference",
     // What is kept for use without a connection has a test of its own, and would ask for every file in each of the others.
     serviceWorkers: "block",
+    ...REGION,
     ...context,
   };
   const page = await (await browser.newContext(options)).newPage();
@@ -87,7 +91,7 @@ export async function visit(browser, url, { width = 1280, height = 800, theme = 
   if (fewFrames) await page.context().addInitScript(limitFrameRate);
   // static/site/poster.js shows no poster in a window of this name.
   if (noPoster) await page.context().addInitScript(() => window === top && (window.name = "faultline-figure"));
-  page.setDefaultTimeout(20_000); // on a busy machine, and shorter than a person's patience with a failing suite
+  page.setDefaultTimeout(60_000); // the page shares 2 cores with another browser and a compiler
   const errors = [];
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
   page.on("pageerror", (error) => errors.push(String(error)));
