@@ -29,6 +29,8 @@ MIN_HUGO=0.146 # introduced layouts/_shortcodes
 MIN_XZ=5.2
 MIN_PARALLEL=20161222
 
+# With CDPATH, cd prints the folder, which would become part of the output of `where`.
+unset CDPATH
 cd "$(dirname "$0")/.."
 HOME_DIR=${FAULTLINE_HOME:-${XDG_CACHE_HOME:-$HOME/.cache}/faultline}
 LOGS=$HOME_DIR/log
@@ -108,7 +110,7 @@ conda_install() {
     return 1
 }
 
-# apt_install PACKAGE...: needs root. Recommended packages include fonts, which would change the accepted screenshots.
+# apt_install PACKAGE...: needs root.
 apt_install() {
     [ "$(id -u)" = 0 ] && have apt-get || return
     t=$(now)

@@ -11,6 +11,10 @@ import { fileURLToPath } from "node:url";
 const DEPLOY = fileURLToPath(new URL("../../tools/deploy.sh", import.meta.url));
 const WORKFLOW = readFileSync(new URL("../../.github/workflows/ci.yml", import.meta.url), "utf8");
 
+// The user's configuration could sign commits, run hooks or rename the remote.
+process.env.GIT_CONFIG_GLOBAL = "/dev/null";
+process.env.GIT_CONFIG_NOSYSTEM = "1";
+
 const git = (folder, ...args) => execFileSync("git", ["-C", folder, ...args], { encoding: "utf8", stdio: "pipe" }).trim();
 
 /** Creates a remote and its clone. `release` deploys a bundle with that engine revision, which holds `files` by their paths. */

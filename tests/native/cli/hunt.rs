@@ -116,8 +116,10 @@ mod needs_parallel {
         let parallel = String::from_utf8(lookup.stdout).expect("a path");
         assert!(!parallel.trim().is_empty(), "GNU parallel is not installed; run `sh tools/setup.sh parallel`");
         let mut command = Command::new(parallel.trim());
+        // The user's profile and login shell must not change how the jobs run.
         command
-            .arg("--quote")
+            .env("PARALLEL_SHELL", "/bin/sh")
+            .args(["--plain", "--quote"])
             .arg(env!("CARGO_BIN_EXE_faultline"))
             .args(SEARCH)
             .args(["--jobs", "1", "--shard", "{}/4"]);
