@@ -4,6 +4,9 @@ PORT ?= 8080
 # `make build` fails if the gzipped download exceeds this many bytes.
 MAX_DOWNLOAD ?= 2100000
 
+# What `make test` tests: development or release.
+BUILD := development
+
 # Development builds go here, so that dist/ is always a release bundle.
 PAGE := target/page
 
@@ -25,8 +28,9 @@ help:
 	@echo '  make clean       remove everything that was built'
 	@echo
 	@echo 'Test (`cargo test` alone needs only stable Rust)'
-	@echo '  make test        run the checks and the native, wasm and browser tests'
-	@echo '  make test-long   also run the long sweeps, and the Firefox and WebKit tests'
+	@echo '  make test        run the native, wasm and browser tests, on a development build'
+	@echo '  make test BUILD=release  run them on the release bundle, with `make check` and the download guard, as CI does'
+	@echo '  make test-long   run that with the long sweeps, and the Firefox and WebKit tests'
 	@echo '  make check       run rustfmt, Clippy, ESLint and tsc (check-js), and compare the public items with the released ones (check-api)'
 	@echo '  make accept-api  add the new public items to tests/public-api.txt'
 	@echo '  make firefox     run a short test in Firefox (make webkit: in WebKitGTK, on Linux)'
@@ -50,7 +54,7 @@ serve:
 
 page:
 	@$(SETUP) trunk
-	trunk build --dist $(PAGE)
+	trunk build --dist '$(PAGE)'
 
 build:
 	@$(SETUP) trunk
@@ -64,7 +68,7 @@ release: build
 	@sh tools/release.sh dist target/release-files
 
 test:
-	@sh tools/test.sh
+	@sh tools/test.sh $(BUILD)
 
 test-long:
 	@sh tools/test.sh long

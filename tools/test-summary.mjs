@@ -70,6 +70,8 @@ for (const step of steps) {
   failed += step.failed;
 }
 console.log(`${column(Number(totalSeconds))}${column(cpuSeconds)}  all steps, some of them side by side`);
+// `times` counts a process only if its parent has waited for it.
+console.log("The CPU times omit Chromium's renderers, which do most of the work of the browser tests.");
 
 console.log("\n    Real  Test");
 const tests = steps.flatMap((step) => step.tests).sort(slowestFirst);

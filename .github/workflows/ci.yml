@@ -1,4 +1,4 @@
-# A push runs `make test`. A tag such as v0.1.0 and the weekly run use `make test-long`.
+# A push runs `make test BUILD=release`. A tag such as v0.1.0 and the weekly run use `make test-long`.
 # A tag also creates a release and deploys the site to GitHub Pages. Starting the workflow by hand on a branch only
 # deploys the site. docs/hosting.md lists the repository settings that this needs.
 name: CI
@@ -45,7 +45,7 @@ jobs:
       - run: rustup toolchain install "$RUST" --profile minimal --component clippy,rustfmt && rustup default "$RUST"
       - if: env.SUITE == 'test-long'
         run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends webkit2gtk-driver xvfb xauth dbus-x11
-      - run: make "$SUITE"
+      - run: make "$SUITE" BUILD=release
       - if: always()
         uses: actions/upload-artifact@v7
         with:

@@ -3,7 +3,7 @@
 
 import { execFileSync, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { SCENARIO_FOLDERS } from "./scenario-files.mjs";
@@ -42,8 +42,19 @@ function generate() {
 /** @type {(source: string, bundle: string) => void} */
 const copy = (source, bundle) => GENERATED.forEach((name) => cpSync(join(source, name), join(bundle, name), { recursive: true }));
 
+/**
+ * Copies the cache to a folder if it is current and its generation began after a time. Returns whether it did.
+ * @param {number} timeMs
+ * @param {string} folder
+ */
+export function copyCacheNewerThan(timeMs, folder) {
+  if (!isCacheCurrent() || statSync(CACHE).birthtimeMs <= timeMs) return false;
+  copy(CACHE, folder);
+  return true;
+}
+
 /** Returns whether a process is generating the files in the background. */
-function isGenerating() {
+export function isGenerating() {
   try {
     // Signal 0 only tests that the process exists.
     return process.kill(Number(readFileSync(GENERATOR_PID, "utf8")), 0);
