@@ -126,6 +126,16 @@ fn replicas<'a, 'b>(cx: &'b Context<'a, Database>) -> impl Iterator<Item = NodeI
     cx.peers().iter().filter(move |peer| peer.template == own_group && is_member(peer.id)).map(|peer| peer.id)
 }
 
+/// Returns whether a member was added and has not followed a primary yet, so that it has no data.
+fn is_empty(cx: &Context<Database>, id: NodeId) -> bool {
+    cx.inspect(id).is_some_and(|node| matches!(node.rotation, Rotation::ListedOnceBooted | Rotation::Joining))
+}
+
+/// Returns whether this node still has to copy the data of another member, and so must not become the primary.
+fn awaits_copy(cx: &Context<Database>) -> bool {
+    cx.is_joining() && replicas(cx).any(|id| !is_empty(cx, id))
+}
+
 fn with_election<T>(
     cx: &mut Context<Database>,
     action: impl FnOnce(&mut HandlerEnv<'_, ElectionPort<'_, '_>>) -> T,
@@ -168,6 +178,10 @@ impl Database {
     /// An added replica follows the primary that it hears from, because an election would halt the primary's writes.
     fn on_election_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: election::Message) {
         let is_joining = cx.is_joining();
+        // A member with data must not defer to this one.
+        if awaits_copy(cx) && message == election::Message::AreYouUp && !is_empty(cx, mirror_id(from)) {
+            return;
+        }
         with_election(cx, |env| {
             let elector = self.elector.get_or_insert_with(|| Elector::incumbent(env));
             match message {
@@ -276,6 +290,10 @@ impl Component for Database {
         match (timer, &mut self.elector) {
             (Timer::Forward(timer), _) => {
                 self.with_forwards(cx, |calls, port, policy| calls.on_timer(port, policy, timer))
+            }
+            // It would win the election now, so it asks for a primary again instead.
+            (Timer::Election(election::Timer::Answers), Some(elector)) if awaits_copy(cx) => {
+                *elector = with_election(cx, join_election);
             }
             (Timer::Election(timer), Some(elector)) => {
                 with_election(cx, |env| elector.on_timer(env, timer));

@@ -14,6 +14,8 @@
 //! A synchronous write is acknowledged once a majority has it. The election quorum then overlaps every majority, so no
 //! acknowledged write is lost. With `majority`, a primary that cannot reach one steps down before another is elected.
 //!
+//! An added replica neither stands nor votes in an election until it has copied the data from a primary.
+//!
 //! Simplifications: catching up takes one message however far behind a replica is, and nodes do not wait for their disk.
 
 use std::collections::VecDeque;
@@ -25,7 +27,7 @@ use crate::sim::{Context, Disk, Micros, NodeId, RequestId, SkipIfDefault, Sorted
 
 use super::audit::{self, RecentWrites};
 use super::protocol::{Epoch, Message, Role, Status, Writes};
-use super::{Database, HEARTBEATS_PER_TIMEOUT, ReplicationMode, Timer, replicas};
+use super::{Database, HEARTBEATS_PER_TIMEOUT, ReplicationMode, Timer, awaits_copy, is_empty, replicas};
 
 /// The maximum number of writes that wait to be sent or acknowledged. Further writes are refused.
 const MAX_PENDING_WRITES: usize = 100_000;
@@ -88,10 +90,16 @@ fn is_synchronous(cx: &Context<Database>) -> bool {
     cx.config().replication == ReplicationMode::Synchronous
 }
 
+/// A replica without data has no vote, unless none has any.
+fn is_voter(cx: &Context<Database>, id: NodeId) -> bool {
+    cx.is_joining() || !is_empty(cx, id)
+}
+
 fn election_quorum(cx: &Context<Database>) -> usize {
+    let voters = 1 + replicas(cx).filter(|id| is_voter(cx, *id)).count();
     match () {
-        () if cx.config().majority => majority(cx),
-        () if is_synchronous(cx) => node_count(cx) - majority(cx) + 1,
+        () if cx.config().majority => voters / 2 + 1,
+        () if is_synchronous(cx) => voters.div_ceil(2),
         () => 1,
     }
 }
@@ -252,13 +260,15 @@ impl Replica {
             |(id, peer): (NodeId, &Status)| id > cx.id() && !matches!(peer.role, Role::Primary | Role::Follower);
         if self.role == Role::Leaderless
             && cx.now() >= self.election_at
-            && self.reachable(cx).all(defers)
-            && 1 + self.reachable(cx).count() >= election_quorum(cx)
+            && !awaits_copy(cx)
+            && self.voters(cx).all(defers)
+            && 1 + self.voters(cx).count() >= election_quorum(cx)
         {
             self.role = Role::Candidate;
             self.join_epoch(cx, Epoch { number: self.stored.epoch.number + 1, primary: cx.id() });
         }
-        if self.role == Role::Candidate && self.epoch_members(cx) >= election_quorum(cx) {
+        let votes = || 1 + self.voters(cx).filter(|(_, peer)| peer.epoch == self.stored.epoch).count();
+        if self.role == Role::Candidate && votes() >= election_quorum(cx) {
             let copies = self.reachable(cx).map(|(_, peer)| &peer.data).chain([&self.stored.data]);
             self.stored.data = copies.max_by_key(|data| data.position()).cloned().unwrap_or_default();
             self.stored.data.set(self.stored.epoch, 0);
@@ -289,6 +299,10 @@ impl Replica {
         let timeout = contact_timeout(cx);
         let recent = self.peers.iter().filter(move |(_, (_, received_at))| now < *received_at + timeout);
         recent.map(|(id, (status, _))| (*id, &**status))
+    }
+
+    fn voters(&self, cx: &Context<Database>) -> impl Iterator<Item = (NodeId, &Status)> {
+        self.reachable(cx).filter(move |(id, _)| is_voter(cx, *id))
     }
 
     /// Returns the number of reachable nodes in this node's epoch, including itself.
