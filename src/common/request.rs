@@ -97,6 +97,10 @@ impl Message {
         result.map_or_else(|reason| Message::Failed { attempt, reason }, |()| Message::Response { attempt })
     }
 
+    pub(crate) fn is_from_caller(&self) -> bool {
+        matches!(self, Message::Request { .. } | Message::Cancel { .. } | Message::Store { .. })
+    }
+
     /// Returns the attempt that this message ends, and its result, if it is a response.
     pub(crate) fn as_reply(&self) -> Option<(u64, RequestResult)> {
         match *self {

@@ -479,7 +479,11 @@ impl Component for Server {
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        if let (Some(index), Message::Request(response)) = (self.dependencies.index_of(cx, from), &message) {
+        // A group that this server once called can later become its caller.
+        if let Message::Request(response) = &message
+            && !response.is_from_caller()
+            && let Some(index) = self.dependencies.index_of(cx, from)
+        {
             let finished = self.dependencies.on_message(cx, index, from, response);
             return self.complete(cx, finished);
         }
