@@ -78,8 +78,8 @@ crate::config! {
         bound: u32 = 125, in 100, 10000, "%";
         /// The largest share of servers that may have an open circuit breaker.
         max_ejection_percent: u32 = 100, in 0, 100, "%";
-        /// The share of healthy servers below which circuit breakers are ignored and all servers get requests; 0
-        /// disables this.
+        /// The share of healthy servers below which circuit breakers and health checks are ignored and all servers get
+        /// requests; 0 disables this.
         panic_threshold: u32 = 0, in 0, 100, "%";
     }
 }
@@ -143,6 +143,8 @@ pub struct ServerSelector {
     ring_virtual_nodes: u32,
     /// The announced weights other than 1, including those of servers that are not in rotation.
     weights: Unhashed<SortedMap<NodeId, u32>>,
+    /// Whether failed health checks have brought the healthy share below the panic threshold.
+    ignores_checks: Unhashed<bool>,
 }
 
 /// Returns the decay factor exp(−elapsed/decay) in fixed point with 32 fractional bits.

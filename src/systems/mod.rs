@@ -100,7 +100,7 @@ macro_rules! entries {
                 messages: Trunk(protocol::IsupMessage) = 31, Line(protocol::Q931Message) = 32;
                 events: Telephone(protocol::CallEvent);
             }
-            traffic { messages: Sql(SqlMessage) = 45; }
+            traffic { messages: Sql(SqlMessage) = 45, ProbeRefused(ProbeRefused) = 47; }
             two_phase { messages: Commit(protocol::Message) = 10; events: Transaction(protocol::TwoPhaseEvent); }
             voting { messages: Sample(protocol::Sample) = 18; events: Vote(protocol::VoteEvent); }
             $($example)*

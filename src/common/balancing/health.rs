@@ -1,7 +1,8 @@
 //! Which servers may get requests: the limits on ejection, and the failover of the nearest policy.
 //!
 //! The limits follow Envoy. A server is ejected only if the ejected share stays within `max_ejection_percent`. If the
-//! healthy share falls below `panic_threshold`, ejections are ignored, so that the last servers do not get all the load.
+//! healthy share falls below `panic_threshold`, ejections and failed health checks are ignored, so that the last servers
+//! do not get all the load.
 //!
 //! The nearest policy suspects a server after consecutive failures, and then sends it only an occasional trial request.
 //! Unlike a circuit breaker, suspicion never fails a call: if every server is suspected, all of them get requests.
@@ -32,6 +33,10 @@ impl Suspicion {
     }
 }
 
+fn is_below_threshold(config: &BalancingConfig, healthy: usize, all: usize) -> bool {
+    healthy * 100 < all * config.panic_threshold as usize
+}
+
 impl ServerSelector {
     /// Reports the result of an attempt under the nearest policy. Returns whether the server has just become suspected.
     pub(crate) fn record_health(&mut self, config: &BalancingConfig, id: NodeId, now: Time, succeeded: bool) -> bool {
@@ -49,7 +54,28 @@ impl ServerSelector {
     /// Returns whether so few servers are healthy that ejections are ignored.
     pub(crate) fn is_panicking(&self, config: &BalancingConfig, now: Time) -> bool {
         let healthy = || self.servers.iter().filter(|server| !server.is_ejected(config, now)).count();
-        config.panic_threshold > 0 && healthy() * 100 < self.servers.len() * config.panic_threshold as usize
+        config.panic_threshold > 0
+            && (self.ignores_checks.0 || is_below_threshold(config, healthy(), self.servers.len()))
+    }
+
+    /// Counts the members that fail their health checks toward the panic threshold. Returns whether they get requests anyway.
+    pub(crate) fn count_failed_checks(
+        &mut self,
+        config: &BalancingConfig,
+        members: &mut dyn Iterator<Item = NodeId>,
+        fails_checks: &dyn Fn(NodeId) -> bool,
+        now: Time,
+    ) -> bool {
+        self.ignores_checks.0 = false;
+        if config.panic_threshold == 0 {
+            return false;
+        }
+        let (failing, passing): (Vec<_>, Vec<_>) = members.partition(|id| fails_checks(*id));
+        let is_ejected = |id| self.index_of(id).is_some_and(|index| self.servers[index].is_ejected(config, now));
+        let healthy = passing.iter().filter(|id| !is_ejected(**id)).count();
+        self.ignores_checks.0 =
+            !failing.is_empty() && is_below_threshold(config, healthy, failing.len() + passing.len());
+        self.ignores_checks.0
     }
 
     pub(super) fn may_eject_another(&self, config: &BalancingConfig) -> bool {

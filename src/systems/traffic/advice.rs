@@ -31,6 +31,7 @@ pub(super) const BALANCER: Advisor = Advisor {
         "unhealthy_threshold" | "healthy_threshold" if site.is_off("health_check_interval") => {
             Some("health_check_interval is 0")
         }
+        "panic_threshold" if !site.is_off("health_check_interval") => None,
         _ => why_pool_ignores(site, setting),
     },
     why_unused: why_disk_is_unused,

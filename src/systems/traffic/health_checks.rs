@@ -1,9 +1,10 @@
-//! A load balancer's active health checks, as in HAProxy (`inter`, `fall`, `rise`) and Envoy.
+//! A load balancer's active health checks, as in HAProxy (`inter`, `fall`, `rise`).
 //!
-//! Every backend is probed once per interval, and a probe fails if the next one is due before its reply. A backend
-//! starts healthy. A probe needs no thread, so a server that is only slow, or that returns errors, passes.
+//! Every backend is probed once per interval, and a probe fails if the next one is due before its reply, or at once if
+//! its connection is refused. A backend starts healthy, but until it has passed a probe, one failure takes it out. A probe
+//! needs no thread, so a server that is only slow, or that returns errors, passes.
 
-use crate::sim::{NodeId, SortedMap};
+use crate::sim::{NodeId, SortedMap, Unhashed};
 
 /// The consecutive results that change a backend's state.
 #[derive(Clone, Copy)]
@@ -18,13 +19,16 @@ struct Backend {
     is_awaited: bool,
     /// The consecutive results that contradict its state.
     streak: u32,
+    has_ever_passed: Unhashed<bool>,
 }
 
 impl Backend {
     fn record(&mut self, has_passed: bool, thresholds: Thresholds) {
         self.is_awaited = false;
         self.streak = if has_passed == self.is_out { self.streak + 1 } else { 0 };
-        let needed = if self.is_out { thresholds.healthy } else { thresholds.unhealthy };
+        self.has_ever_passed.0 |= has_passed;
+        let failures = if self.has_ever_passed.0 { thresholds.unhealthy } else { 1 };
+        let needed = if self.is_out { thresholds.healthy } else { failures };
         if self.streak >= needed {
             self.is_out = !self.is_out;
             self.streak = 0;
@@ -53,12 +57,12 @@ impl HealthChecks {
         self.round
     }
 
-    pub fn on_reply(&mut self, from: NodeId, round: u32, thresholds: Thresholds) {
+    pub fn on_reply(&mut self, from: NodeId, round: u32, has_passed: bool, thresholds: Thresholds) {
         if let Some(backend) = self.backends.get_mut(&from)
             && backend.is_awaited
             && round == self.round
         {
-            backend.record(true, thresholds);
+            backend.record(has_passed, thresholds);
         }
     }
 
@@ -76,13 +80,16 @@ mod tests {
         let thresholds = Thresholds { unhealthy: 3, healthy: 2 };
         // A probe is answered (+), answered twice (2), answered late (l) or lost (-).
         for (probes, is_out) in [
-            ("--", false),
-            ("---", true),
-            ("--+--", false),
-            ("lll", true),
-            ("---2", true),
-            ("---+-+", true),
-            ("---++", false),
+            ("+--", false),
+            ("+---", true),
+            ("+--+--", false),
+            ("+lll", true),
+            ("+---2", true),
+            ("+---+-+", true),
+            ("+---++", false),
+            ("", false),
+            ("-", true),
+            ("-++--", false),
         ] {
             let server = NodeId(1);
             let mut checks = HealthChecks::default();
@@ -95,7 +102,7 @@ mod tests {
                     _ => Vec::new(),
                 };
                 for round in replies {
-                    checks.on_reply(server, round, thresholds);
+                    checks.on_reply(server, round, true, thresholds);
                 }
             }
             assert_eq!(checks.is_out(server), is_out, "{probes}");

@@ -136,9 +136,11 @@ impl LoadBalancer {
         let chooser = &mut self.calls.chooser;
         let old_ring: HashRing = chooser.ring().clone();
         let (ready, draining) = (&self.ready.0, &self.draining.0);
-        let is_eligible = |id: &NodeId| {
-            (!config.announced || ready.contains(id)) && !draining.contains(id) && !self.health.0.is_out(*id)
-        };
+        let is_member = |id: &NodeId| (!config.announced || ready.contains(id)) && !draining.contains(id);
+        let is_out = |id| self.health.0.is_out(id);
+        let mut members = super::backends(cx).filter(|id| is_member(id) && cx.is_listed(*id));
+        let ignores_checks = chooser.count_failed_checks(&config.choosing, &mut members, &is_out, cx.now());
+        let is_eligible = |id: &NodeId| is_member(id) && (ignores_checks || !is_out(*id));
         let is_modulo = config.choice == BalancingPolicy::Remainder;
         let old: Vec<NodeId> = if is_modulo { chooser.servers().collect() } else { Vec::new() };
         let changed = super::discover(cx, chooser, super::backends(cx).filter(is_eligible));
@@ -293,7 +295,10 @@ impl Component for LoadBalancer {
             Message::Scaling(message) => return self.on_scaling(cx, from, message),
             Message::Request(response) => response,
             Message::Health(Probe::Pong { round }) => {
-                return self.health.0.on_reply(from, round, cx.config().thresholds());
+                return self.health.0.on_reply(from, round, true, cx.config().thresholds());
+            }
+            Message::ProbeRefused(refusal) => {
+                return self.health.0.on_reply(from, refusal.round, false, cx.config().thresholds());
             }
             Message::Health(Probe::Ping { round }) => return cx.send(from, Probe::Pong { round }.into()),
             other => return crate::common::log_unexpected_message(cx, from, &other),

@@ -27,6 +27,7 @@ pub(crate) use wiring::{awaits_responses, callers, is_balancer, is_server, refus
 use wiring::{backends, backpressure_lines, blocked_since, discover, job_id, request_weights, serving_peers};
 
 pub use database::protocol::Message as SqlMessage;
+pub use refusal::ProbeRefused;
 
 pub(super) use load_balancer::LoadBalancer;
 pub(super) use server::Server;
