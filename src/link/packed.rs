@@ -6,6 +6,9 @@ use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 
+use crate::model::names::Spelling;
+use crate::scenario::schema::Schema;
+use crate::scenario::spelling::{respell, respell_keys};
 use crate::scenario::{Tree, schema};
 
 use super::{LinkError, LinkErrorKind, MAX_UNPACKED_BYTES, Parsed, Payload, VERSION};
@@ -48,11 +51,27 @@ pub(super) fn read(content: &str) -> Result<Parsed, LinkError> {
     if !json.trim_ascii_start().starts_with('{') {
         return Err(corrupt("its content is not a Faultline link"));
     }
-    let payload = Tree::from_json(json).map_err(|problem| vec![problem]).and_then(|tree| schema::read(&tree));
+    let payload = Tree::from_json(json).map_err(|problem| vec![problem]).and_then(|mut tree| {
+        respell_keys(&mut tree, Payload::shape(), Spelling::Released);
+        respell_documents(&mut tree);
+        schema::read(&tree)
+    });
     let payload = payload.map_err(|problems| {
         LinkError::new(LinkErrorKind::Document, format!("The content of this link is invalid: {}.", problems[0]))
     })?;
     Ok((name.to_owned(), payload))
+}
+
+/// Lets the documents of both runs have either spelling, as in a file.
+fn respell_documents(payload: &mut Tree) {
+    let Tree::Fields(fields) = payload else { return };
+    for (key, value) in fields {
+        match &**key {
+            "document" => *value = respell(value, Spelling::Released),
+            "pinned" => respell_documents(value),
+            _ => {}
+        }
+    }
 }
 
 #[cfg(test)]

@@ -7,3 +7,4 @@ mod older_engines;
 mod presets;
 mod released;
 mod sharing;
+mod standard_names;
