@@ -2,15 +2,12 @@
 
 use toml::{Table, Value};
 
-use crate::scenario::Document;
 use crate::scenario::schema::Schema;
 use crate::scenario::spelling::standard_key;
+use crate::scenario::{Document, Group, LinkRule};
 
-/// The released keys of a group that are not settings of its component.
-const GROUP_KEYS: &[&str] = &["kind", "count", "cores", "service", "inbox", "discipline", "disk", "startup"];
-
-/// The released keys of a link that have another standard name.
-const LINK_KEYS: &[&str] = &["back", "detour"];
+/// The keys of a group that take precedence over a setting of its component with the same name.
+const MACHINE_KEYS: &[&str] = &["kind", "count", "cores", "service", "inbox", "discipline", "disk", "startup"];
 
 /// Sets fields in a TOML document. A key is `length`, `group.field`, `group.setting`, `links.field` for all links, or
 /// `group to group.field` for the links between two groups, named in the document's order.
@@ -55,16 +52,21 @@ pub fn override_fields(mut document: Table, overrides: &Table) -> Result<String,
                 call.insert(setting.to_owned(), value.clone());
                 continue;
             }
-            let keys = if list == "links" { LINK_KEYS } else { GROUP_KEYS };
+            let kind = entry.get("kind").and_then(Value::as_str).and_then(crate::model::find_kind);
+            let released = |name: &str| Some(kind?.field(name)?.name);
+            let group_keys = if released(field).is_some() { MACHINE_KEYS } else { Group::names() };
+            let keys = if list == "links" { LinkRule::names() } else { group_keys };
             let spellings = |key: &'static str| [key, standard_key(key, keys)];
             let key_spellings = keys.iter().copied().map(spellings).find(|spellings| spellings.contains(&field));
             if key_spellings.is_some() || list == "links" {
                 entry.retain(|key, _| key_spellings.is_none_or(|spellings| !spellings.contains(&key)));
-                entry.insert(field.to_owned(), value.clone());
+                let value = match value {
+                    Value::String(zones) if field == "zones" => Vec::from_iter(zones.split(',').map(str::trim)).into(),
+                    other => other.clone(),
+                };
+                entry.insert(field.to_owned(), value);
                 continue;
             }
-            let kind = entry.get("kind").and_then(Value::as_str).and_then(crate::model::find_kind);
-            let released = |name: &str| Some(kind?.field(name)?.name);
             let config = entry.entry("config").or_insert_with(|| Value::Table(Table::new()));
             let config = config.as_table_mut().ok_or("config: expected a table")?;
             // The document may have the same setting under its other name.
