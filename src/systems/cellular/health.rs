@@ -29,7 +29,7 @@ fn margin(census: &Census) -> Option<String> {
         ));
     }
     if census.node.kind == "mobile-core" {
-        return Some(tr!("Every call is routed through the core."));
+        return Some(tr!("Incoming calls need the core. In this model, a tower connects outgoing calls alone."));
     }
     Some(tr!("A phone takes a channel only during its own calls."))
 }

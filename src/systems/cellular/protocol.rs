@@ -12,7 +12,8 @@
 //!
 //! Simplifications: towers are 1 km apart on a ring road. Path loss is 35 dB per decade of distance, plus shadow fading
 //! that is correlated along the road (Gudmundson, "Correlation Model for Shadow Fading in Mobile Radio Systems",
-//! Electronics Letters 27(23), 1991). There is one core and no security.
+//! Electronics Letters 27(23), 1991). There is one core and no security, and a tower connects an outgoing call
+//! without waiting for the core.
 
 use crate::model::{Family, MessageRole, SystemEvent, WireMessage};
 use crate::sim::{Micros, NodeId, RngStream, SortedMap, Time};
