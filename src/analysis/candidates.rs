@@ -1,11 +1,15 @@
 //! The fixes that are worth a run: those of the components that an incident touched, nearest first.
 
-use crate::common::calls::call_setting;
+use std::rc::Rc;
+
+use crate::common::calls::{call_setting, call_settings_kind};
 use crate::common::fixes;
+use crate::model::names::Spelling;
 use crate::model::state::health_of;
-use crate::model::{Fix, Shrinkage, Suspect, World};
-use crate::scenario::Document;
-use crate::sim::{CompactSort, Micros, Value};
+use crate::model::{Fix, Shrinkage, Suspect, World, find_kind};
+use crate::scenario::{Document, Run, SimAction};
+use crate::sim::{CompactSort, Micros, TemplateId, Value};
+use crate::timeline::{TimedAction, insert_after_parts};
 
 use super::place::{Evidence, Trouble};
 use super::profile::{Gauge, Subject};
@@ -20,12 +24,55 @@ pub(crate) struct Candidate {
     pub group: String,
     /// The other end, if the fix is of an arrow.
     pub callee: Option<String>,
+    kind: &'static str,
     pub fix: Fix,
+    /// Whether it changes something that was added or changed during the run, and so cannot go into the document.
+    follows_parts: bool,
 }
 
 impl Candidate {
-    /// Returns the document with the fix, unless a value is then beyond its limit.
-    pub fn applied_to(&self, document: &Document) -> Option<Document> {
+    fn new(run: &Run, template: TemplateId, callee: Option<TemplateId>, fix: Fix) -> Candidate {
+        let name = |template| run.world.template(template).name.to_string();
+        let kind = run.world.template(template).kind;
+        let mut candidate =
+            Candidate { group: name(template), callee: callee.map(name), kind, fix, follows_parts: false };
+        candidate.follows_parts =
+            candidate.replaced_values(run.document()) != candidate.replaced_values(run.structure());
+        candidate
+    }
+
+    /// Returns `None` if the document lacks the group.
+    fn replaced_values(&self, document: &Document) -> Option<Vec<Option<Value>>> {
+        let group = document.group(&self.group)?;
+        let value = |name| match (&self.callee, name) {
+            (Some(callee), _) => document.arrow_setting(&self.group, callee, name),
+            (None, "count") => Some(Value::Number(group.count.into())),
+            (None, "cores") => group.cores.map(|cores| Value::Number(cores.into())),
+            (None, _) => group.setting(name),
+        };
+        Some(self.fix.settings.iter().map(|(name, _)| value(*name)).collect())
+    }
+
+    pub fn standard_settings(&self) -> Vec<(String, Value)> {
+        let kind = if self.callee.is_some() { None } else { find_kind(self.kind) };
+        let kind = kind.unwrap_or_else(call_settings_kind);
+        self.fix.settings.iter().map(|(name, value)| kind.spell_setting(name, value, Spelling::Standard)).collect()
+    }
+
+    /// Puts the fix into a run's inputs. Returns `false` if a value in the document would be beyond its limit.
+    pub fn apply(&self, document: &mut Rc<Document>, actions: &mut Vec<TimedAction>) -> bool {
+        if self.follows_parts {
+            for (name, value) in &self.standard_settings() {
+                insert_after_parts(actions, SimAction::amendment(&self.group, self.callee.as_deref(), name, value));
+            }
+            return true;
+        }
+        let Some(changed) = self.applied_to(document) else { return false };
+        *document = Rc::new(changed);
+        true
+    }
+
+    fn applied_to(&self, document: &Document) -> Option<Document> {
         let settings = self.fix.settings.iter();
         let Some(callee) = &self.callee else {
             let settings = settings.map(|(name, value)| (format!("{}.{name}", self.group), value.clone()));
@@ -41,14 +88,16 @@ impl Candidate {
 }
 
 /// `limit` is the time from which a request is late.
-pub(super) fn candidates(evidence: &Evidence, document: &Document, limit: Micros) -> Vec<Candidate> {
+pub(super) fn candidates(evidence: &Evidence, run: &Run, limit: Micros) -> Vec<Candidate> {
     let world = evidence.world;
     let distances = distances(evidence);
     let leads_to_trouble = Vec::from_iter(evidence.groups().map(|group| {
         evidence.downstream(group).iter().zip(&distances).any(|(is_below, distance)| *is_below && *distance == 0)
     }));
     let mut ranked = Vec::new();
-    for ((index, group), template) in (0..).zip(&document.groups).zip(world.templates()) {
+    for (id, group) in run.groups() {
+        let template = world.template(id);
+        let index = id.raw();
         let distance = distances[index as usize];
         if distance > MAX_DISTANCE && !leads_to_trouble[index as usize] {
             continue;
@@ -61,28 +110,30 @@ pub(super) fn candidates(evidence: &Evidence, document: &Document, limit: Micros
             value: &|setting| world.preset(index, setting),
             is_troubled: distance == 0,
             limit,
+            hop: run.structure().hop(),
             pooled: pooled_connections(world, index),
             shrinkage: template.links.iter().find_map(|(neighbor, _)| shrinkage(evidence, *neighbor)),
         };
         for fix in (health_of(template.kind).fixes)(&suspect) {
-            ranked.push((distance, Candidate { group: group.name.clone(), callee: None, fix }));
+            ranked.push((distance, Candidate::new(run, id, None, fix)));
         }
         if !evidence.role(index).has_call_settings() {
             continue;
         }
-        for &(callee, _) in
-            template.calls.iter().filter(|(callee, _)| distance == 0 || leads_to_trouble[*callee as usize])
-        {
+        for callee in template.callees() {
+            let is_toward_trouble = leads_to_trouble[callee.raw() as usize];
+            if distance > 0 && !is_toward_trouble {
+                continue;
+            }
             let arrow = Suspect {
-                name: format!("{} → {}", suspect.name, evidence.name(callee)),
-                value: &|setting| call_setting(world, [index, callee], setting, world.preset(index, setting)),
+                name: format!("{} → {}", suspect.name, evidence.name(callee.raw())),
+                value: &|setting| call_setting(world, [index, callee.raw()], setting, world.preset(index, setting)),
                 shrinkage: None,
                 ..suspect
             };
-            let rank = if leads_to_trouble[callee as usize] { distances[callee as usize] } else { MAX_DISTANCE + 1 };
+            let rank = if is_toward_trouble { distances[callee.raw() as usize] } else { MAX_DISTANCE + 1 };
             for fix in fixes::of_arrow(&arrow) {
-                let callee = Some(document.groups[callee as usize].name.clone());
-                ranked.push((rank, Candidate { group: group.name.clone(), callee, fix }));
+                ranked.push((rank, Candidate::new(run, id, Some(callee), fix)));
             }
         }
     }

@@ -108,10 +108,10 @@ impl LossStudy {
 fn targets(run: &Run) -> Vec<Target> {
     let world = &run.world;
     let mut targets = Vec::new();
-    for (index, group) in run.document().groups.iter().enumerate().rev() {
+    for (template, group) in run.groups().rev() {
         let is_component =
             find_kind(&group.kind).is_some_and(|kind| !kind.is_test_harness && kind.call_role != CallRole::Autoscaler);
-        let members = world.members(index);
+        let members = world.members_of(template);
         if !is_component || members.is_empty() {
             continue;
         }
@@ -119,7 +119,7 @@ fn targets(run: &Run) -> Vec<Target> {
             let name = world.released_name(first).to_owned();
             targets.push(Target { name, shown: world.name(first).to_owned(), is_one_replica: true });
         }
-        let shown = world.group_name(index as u32).to_owned();
+        let shown = world.group_name(template.raw()).to_owned();
         targets.push(Target { name: group.name.clone(), shown, is_one_replica: false });
     }
     targets

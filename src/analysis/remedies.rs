@@ -1,7 +1,5 @@
 //! Finds why an incident was so large or so long, by running it again with one change at a time.
 
-use std::rc::Rc;
-
 use crate::scenario::{Problem, Run};
 use crate::sim::CompactSort;
 use crate::timeline::Moment;
@@ -34,7 +32,7 @@ pub(crate) struct Damage {
     /// In seconds. It is infinite if the run does not recover.
     pub recovery: f64,
     pub messages: u64,
-    /// The nodes at the start.
+    /// The nodes of the design, with its added parts.
     pub nodes: u32,
 }
 
@@ -48,7 +46,7 @@ impl Damage {
             harms: Harm::ALL.map(amount),
             recovery: Assessment::of_run(&run.ledger, norm(run), run.world.now()).time_to_recover(),
             messages: run.metrics.count(MESSAGES),
-            nodes: run.document().groups.iter().map(|group| group.count).sum(),
+            nodes: run.structure().groups.iter().map(|group| group.count).sum(),
         }
     }
 
@@ -157,9 +155,11 @@ impl RemedySearch {
         while self.current.is_none()
             && let Some(candidate) = self.remaining.pop()
         {
-            let Some(document) = candidate.applied_to(&self.inputs.document) else { continue };
-            let trial = Trial::profiled(Inputs { document: Rc::new(document), ..self.inputs.clone() });
-            self.current = trial.ok().map(|trial| (Some(candidate), trial));
+            let mut inputs = self.inputs.clone();
+            if !candidate.apply(&mut inputs.document, &mut inputs.actions) {
+                continue;
+            }
+            self.current = Trial::profiled(inputs).ok().map(|trial| (Some(candidate), trial));
         }
     }
 
@@ -175,7 +175,7 @@ impl RemedySearch {
             span: 0..profile.windows,
             cause_end: profile.windows,
         };
-        self.remaining = candidates(&evidence, run.document(), norm(run).other.limit);
+        self.remaining = candidates(&evidence, run, norm(run).other.limit);
         let affordable = (MAX_STEPS / run.steps().max(1)).min(MAX_RUNS) as usize;
         self.found.untested = self.remaining.len().saturating_sub(affordable);
         self.remaining.truncate(affordable);

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use crate::common::calls::REFUSE_SETTING;
 use crate::model::find_kind;
-use crate::scenario::{Document, Group, Run, SimAction};
+use crate::scenario::{Document, Group, GroupIndex, Run, SimAction};
 use crate::sim::{CompactSort, Micros, Time, Value};
 
 use super::trial::Inputs;
@@ -40,13 +40,13 @@ enum Source {
     User(usize),
     Event { event: usize, action: usize },
     Load { load: usize, step: usize },
-    Traffic { group: usize },
+    Traffic { group: GroupIndex },
     Plan(usize),
 }
 
 /// Returns the clients' spikes and ramps.
 pub(crate) fn traffic_peaks(document: &Document) -> Vec<Trigger> {
-    let peak = |(index, group): (usize, &Group)| {
+    let peak = |(index, group): (GroupIndex, &Group)| {
         let setting = |name| Some(find_kind(&group.kind)?.setting(name, &group.config)?.1.to_string());
         let shape = setting("shape").filter(|shape| shape != "steady")?;
         let at = Time::ZERO + Micros::parse(&setting("peak_start")?).ok()?;
@@ -56,7 +56,7 @@ pub(crate) fn traffic_peaks(document: &Document) -> Vec<Trigger> {
             Change::Traffic { clients: document.display_name(&group.name), peak: setting("peak_rate")?, is_spike };
         Some(Trigger { change, at, end, is_refusal: false, sources: vec![Source::Traffic { group: index }] })
     };
-    document.groups.iter().enumerate().filter_map(peak).collect()
+    document.indexed_groups().filter_map(peak).collect()
 }
 
 /// Returns the triggers of a finished run in time order. A repair is not a trigger, but the end of one.
@@ -167,9 +167,9 @@ pub(super) fn without(inputs: &Inputs, removed: &[&Trigger]) -> Inputs {
     for (load, schedule) in document.load.iter_mut().enumerate() {
         retain_by_index(&mut schedule.steps, &|step| is_kept(Source::Load { load, step }));
     }
-    for (index, group) in document.groups.iter_mut().enumerate() {
-        if !is_kept(Source::Traffic { group: index }) {
-            group.config.insert("shape".to_owned(), Value::text("steady"));
+    for source in removed.iter().flat_map(|trigger| &trigger.sources) {
+        if let Source::Traffic { group } = *source {
+            document.groups[group].config.insert("shape".to_owned(), Value::text("steady"));
         }
     }
     for (index, plan) in document.plans.iter_mut().enumerate() {

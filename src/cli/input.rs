@@ -12,10 +12,11 @@ use crate::scenario::input::{Format, Input, decode};
 use crate::scenario::schema::Schema;
 use crate::scenario::spelling::respell_keys;
 use crate::scenario::{
-    Document, FaultPlan, Problem, ProblemKind, RecordingOptions, Tree, all_builtins, builtin, schema, search_builtins,
+    Document, FaultPlan, Problem, ProblemKind, RecordingOptions, Run, SimAction, Tree, all_builtins, builtin, schema,
+    search_builtins,
 };
 use crate::sim::{Micros, SortedMap, Time, Value, nearest_hint};
-use crate::timeline::{Cursor, Moment, Timeline};
+use crate::timeline::{Cursor, Moment, Timeline, insert_after_parts};
 
 use super::destination::extension;
 use super::output::{CliError, print_errors};
@@ -119,6 +120,7 @@ impl ResolvedInput {
         let ResolvedInput { moment, warnings, .. } = self;
         moment.seed = seed.unwrap_or(moment.seed);
         let (group_fields, parameters): (Vec<_>, Vec<_>) = settings.iter().partition(|(name, _)| name.contains('.'));
+        let group_fields = set_on_parts(moment, group_fields)?;
         if !group_fields.is_empty() {
             moment.document = Rc::new(with_group_fields(&moment.document, &group_fields)?);
         }
@@ -130,6 +132,35 @@ impl ResolvedInput {
         warnings.extend(moment.document.with_settings(&moment.settings)?.warnings());
         Ok(())
     }
+}
+
+/// Applies the settings of groups and arrows that a link adds during its run, and returns the others.
+fn set_on_parts<'a>(
+    moment: &mut Moment,
+    settings: Vec<&'a (String, Value)>,
+) -> Result<Vec<&'a (String, Value)>, CliError> {
+    let mut others = Vec::new();
+    for setting in settings {
+        let (owner, key) = setting.0.split_once('.').unwrap_or_default();
+        let arrow = owner.split_once(" to ");
+        let has_owner =
+            |design: &Document| design.group(owner).is_some() || design.calls().any(|call| Some(call) == arrow);
+        let grown = if has_owner(&moment.document) { None } else { grown_run(moment)? };
+        let Some(run) = grown.filter(|run| has_owner(run.structure())) else {
+            others.push(setting);
+            continue;
+        };
+        let action = match arrow {
+            Some((caller, callee)) => {
+                SimAction::amendment(caller, Some(callee), key.trim_start_matches("call."), &setting.1)
+            }
+            None => SimAction::amendment(owner, None, key, &setting.1),
+        };
+        run.validate(&action)
+            .map_err(|problem| CliError::new(format!("--set: {owner} is added during the run: {problem}")))?;
+        insert_after_parts(&mut moment.acts, action);
+    }
+    Ok(others)
 }
 
 /// Returns the document with group fields replaced. Each is named `group.field` or `group.setting`.
@@ -191,6 +222,10 @@ fn initial_moment(document: Document) -> Moment {
 
 /// Returns the design that a link has grown, with its settings, or `None` if it changes no part.
 pub fn grown_design(moment: &Moment) -> Result<Option<Document>, CliError> {
+    Ok(grown_run(moment)?.and_then(|run| run.grown_document()))
+}
+
+fn grown_run(moment: &Moment) -> Result<Option<Run>, CliError> {
     if moment.acts.iter().all(|timed| timed.act.redesign().is_none()) {
         return Ok(None);
     }
@@ -199,7 +234,7 @@ pub fn grown_design(moment: &Moment) -> Result<Option<Document>, CliError> {
     if let Some(last) = moment.acts.last().filter(|last| last.at >= timeline.now()) {
         timeline.seek(Cursor { at: last.at + Micros(1), steps: None });
     }
-    Ok(timeline.run().grown_document())
+    Ok(Some(timeline.run().clone()))
 }
 
 /// Returns whether `text` names an existing file, pipe or device, or is `-`.

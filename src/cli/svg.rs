@@ -1,7 +1,7 @@
 //! `faultline svg`: renders the canvas or another view at one point in time as an image.
 
 use crate::player::{Action, Player};
-use crate::scenario::Document;
+use crate::scenario::Run;
 use crate::scene::{self, DisplayList, Theme};
 use crate::sim::{Micros, format_time};
 use crate::timeline::Cursor;
@@ -94,11 +94,11 @@ fn parse_size(text: &str) -> Result<(u32, u32), String> {
 }
 
 /// Returns the template indices of the groups that an option names.
-fn find_groups(option: &str, names: &[String], document: &Document) -> Result<Vec<u32>, CliError> {
-    let groups: Vec<&str> = document.groups.iter().map(|group| &*group.name).collect();
+fn find_groups(option: &str, names: &[String], run: &Run) -> Result<Vec<u32>, CliError> {
+    let groups: Vec<&str> = run.groups().map(|(_, group)| &*group.name).collect();
     let find = |name: &String| {
-        let index = groups.iter().position(|group| group == name).map(|index| index as u32);
-        index.ok_or_else(|| {
+        let template = run.world.find_template(name).filter(|template| run.initial_group(*template).is_some());
+        template.map(|template| template.raw()).ok_or_else(|| {
             CliError::new(format!("{option}: expected one of the groups {}, found \"{name}\"", groups.join(", ")))
         })
     };
@@ -148,14 +148,14 @@ pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, C
         )));
     }
     let input = args.scenario.load()?;
-    let hidden = find_groups("--hide", &args.hide, &input.moment.document)?;
-    let stacked = find_groups("--collapse", &args.collapse, &input.moment.document)?;
     let size = (args.size.0 as f32, args.size.1 as f32);
     let cursor = input.at(args.at);
     let whole_recording =
         input.moment.document.recorded_until().filter(|_| args.at.is_none() && cursor == Cursor::default());
     let cursor = whole_recording.map_or(cursor, |at| Cursor { at, steps: None });
     let mut player = player_at(&input, cursor, size, args.theme)?;
+    let hidden = find_groups("--hide", &args.hide, player.timeline().run())?;
+    let stacked = find_groups("--collapse", &args.collapse, player.timeline().run())?;
     if whole_recording.is_some() {
         player.fit_space_time();
     }

@@ -144,10 +144,9 @@ struct Transcript<'a> {
 impl Observer for Transcript<'_> {
     fn on_start(&mut self, run: &Run) -> Result<(), CliError> {
         self.last_setup_record = run.world.last_record();
-        let document = run.document();
-        let members = (0..).zip(&document.groups).map(|(index, group)| match group.count {
-            1 => run.world.group_name(index).to_owned(),
-            count => format!("{count} × {}", run.world.group_name(index)),
+        let members = run.groups().map(|(template, group)| match group.count {
+            1 => run.world.group_name(template.raw()).to_owned(),
+            count => format!("{count} × {}", run.world.group_name(template.raw())),
         });
         self.output.line(members.collect::<Vec<_>>().join(", "))?;
         self.output.line("")

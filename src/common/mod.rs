@@ -17,6 +17,7 @@ pub(crate) mod incarnation;
 pub mod kv;
 pub(crate) mod multiset;
 pub(crate) mod panels;
+pub(crate) mod part_defaults;
 pub mod post;
 pub mod rendezvous;
 pub mod request;

@@ -112,6 +112,14 @@ pub struct Mix {
     default_percent: f64,
 }
 
+pub(crate) struct MixPart<'a> {
+    pub name: &'a str,
+    /// Of all requests, from 0 to 1.
+    pub share: f64,
+    /// Of the requests of this type.
+    pub write_share: f64,
+}
+
 impl Mix {
     /// Returns the mix in a group's settings, which is empty if they have no valid one.
     pub fn in_settings(settings: &Settings) -> Mix {
@@ -122,16 +130,19 @@ impl Mix {
         self.entries.iter().map(|entry| &entry.name)
     }
 
-    /// Returns the share of the requests that are writes.
-    pub fn write_share(&self, write_fraction: f64) -> f64 {
-        let mut total = 0.0;
-        let mut writes = 0.0;
-        for entry in self.entries.iter() {
-            let percent = entry.percent.unwrap_or(self.default_percent);
-            total += percent;
-            writes += percent * entry.is_write.map_or(write_fraction, f64::from);
+    /// Returns each type. An empty mix has one, without a name.
+    pub(crate) fn parts(&self, write_fraction: f64) -> Vec<MixPart<'_>> {
+        let percent = |entry: &MixEntry| entry.percent.unwrap_or(self.default_percent);
+        let total: f64 = self.entries.iter().map(percent).sum();
+        if total <= 0.0 {
+            return vec![MixPart { name: "", share: 1.0, write_share: write_fraction }];
         }
-        if total > 0.0 { writes / total } else { write_fraction }
+        let mut parts = Vec::new();
+        for entry in self.entries.iter() {
+            let write_share = entry.is_write.map_or(write_fraction, f64::from);
+            parts.push(MixPart { name: &entry.name, share: percent(entry) / total, write_share });
+        }
+        parts
     }
 
     /// Chooses a request's type number or 0, and whether it is a write. It takes a random number only for a real choice.

@@ -75,10 +75,6 @@ pub const OBJECTIVES: &[Objective] = &[
 const COLUMN_SPACING: f64 = 190.0;
 const ROW_SPACING: f64 = 130.0;
 
-/// The failures in a row that open the circuit breaker of a cache-aside lookup. Without one, lookups in a lost cache
-/// would hold all of the caller's threads. A short timeout would not do, because the cache may move to another region.
-const LOOKUP_BREAKER: u32 = 3;
-
 /// The settings of an arrow that are shown first, with their labels.
 pub(super) const ARROW_SETTINGS: [(&str, &str); 8] = [
     ("timeout", "Timeout"),
@@ -106,11 +102,11 @@ pub(super) fn group_index(tree: &Tree, name: &str) -> Option<usize> {
     items(tree, "groups").iter().position(|group| path::text(group, "name") == name)
 }
 
-fn kind_of(tree: &Tree, name: &str) -> Option<&'static KindInfo> {
+pub(super) fn kind_of(tree: &Tree, name: &str) -> Option<&'static KindInfo> {
     find_kind(path::text(&items(tree, "groups")[group_index(tree, name)?], "kind"))
 }
 
-fn is_call(link: &Tree) -> bool {
+pub(super) fn is_call(link: &Tree) -> bool {
     path::get(link, "call").is_some()
 }
 
@@ -147,7 +143,11 @@ pub(super) fn new_group(name: &str, preset: &Preset) -> Tree {
     if let Tree::Fields(initial) = parse(preset.fields) {
         fields.extend(initial);
     }
-    Tree::Fields(fields)
+    let mut group = Tree::Fields(fields);
+    for (setting, value) in (preset.defaults)() {
+        path::set(&mut group, &format!("config.{setting}"), super::defaults::value_to_tree(&value));
+    }
+    group
 }
 
 /// Adds an arrow, or turns the link between two groups into one.
@@ -164,33 +164,12 @@ pub(super) fn add_call(tree: &mut Tree, from: &str, to: &str) {
         role if role.is_job_source() && has_writes => path::set(&mut call, "requests", text("writes")),
         _ => path::set(&mut call, "timeout", text("1s")),
     }
-    if caller.call_role.has_call_settings() && is_cache_aside(tree, to) {
-        path::set(&mut call, "breaker", LOOKUP_BREAKER.to_tree());
-    }
-    if is_cache_aside(tree, from) {
-        remove_lookup_breakers(tree, from);
-    }
     let index = link_index(tree, from, to).unwrap_or_else(|| {
         path::push(tree, "links", parse(r#"{"between":[],"delay":{"constant":"5ms"}}"#));
         items(tree, "links").len() - 1
     });
     path::set(tree, &format!("links[{index}].between"), Tree::List(vec![text(from), text(to)]));
     path::set(tree, &format!("links[{index}].call"), call);
-}
-
-fn is_cache_aside(tree: &Tree, name: &str) -> bool {
-    let has_backend = items(tree, "links").iter().any(|link| is_call(link) && link_ends(link).0 == name);
-    !has_backend && kind_of(tree, name).is_some_and(|kind| kind.call_role == CallRole::Cache)
-}
-
-/// Removes the default circuit breakers in front of a cache that gets a backend, whose failures would block hits too.
-fn remove_lookup_breakers(tree: &mut Tree, cache: &str) {
-    for link in path::list_mut(tree, "links").into_iter().flatten() {
-        let breaker = path::get(link, "call.breaker").and_then(|value| crate::scenario::schema::read(value).ok());
-        if link_ends(link).1 == cache && breaker == Some(LOOKUP_BREAKER) {
-            path::remove(link, "call.breaker");
-        }
-    }
 }
 
 /// Removes the row at a path from a form.
@@ -366,6 +345,7 @@ impl Editor {
             .map(|neighbor| if is_clients { (new, neighbor) } else { (neighbor, new) });
         let refusal =
             call.and_then(|(from, to)| Some(cannot_call_message(from.0, to.0, why_cannot_call(from.1, to.1)?)));
+        let mut breakers = self.draft.breakers.clone();
         self.restructure(|tree| {
             set_positions(tree, &insertion.others);
             let step = if is_clients { -COLUMN_SPACING } else { COLUMN_SPACING };
@@ -381,7 +361,7 @@ impl Editor {
             }
             set_positions(tree, position.map(|position| (name.clone(), position)).as_slice());
             if let (Some((from, to)), None) = (call, &refusal) {
-                add_call(tree, from.0, to.0);
+                breakers.add_call(tree, from.0, to.0);
             }
             if let Some((scaled, _)) = scaled {
                 autoscaling::attach(tree, &name, scaled);
@@ -390,6 +370,7 @@ impl Editor {
                 path::set(tree, "vitals", parse(DEFAULT_CHARTS));
             }
         });
+        self.draft.breakers = breakers;
         self.page = Page::Design;
         refusal.map_or(Ok(()), Err)
     }
@@ -414,7 +395,11 @@ impl Editor {
             None if self.last_valid.calls().any(|call| call == (from, to)) => {
                 return Err(tr!("“{from}” already calls “{to}”."));
             }
-            None => self.restructure(|tree| add_call(tree, from, to)),
+            None => {
+                let mut breakers = self.draft.breakers.clone();
+                self.restructure(|tree| breakers.add_call(tree, from, to));
+                self.draft.breakers = breakers;
+            }
             Some(_)
                 if !is_linked
                     && are_compatible(caller, callee)

@@ -4,6 +4,7 @@
 //! The editor derives its forms from the schema and the component descriptions.
 
 mod autoscaling;
+mod breakers;
 mod catalog;
 mod defaults;
 mod design;
@@ -135,6 +136,17 @@ pub enum Page {
 struct Draft {
     tree: Rc<Tree>,
     text: Option<Rc<str>>,
+    breakers: breakers::DefaultBreakers,
+}
+
+impl Draft {
+    fn new(tree: Rc<Tree>) -> Draft {
+        Draft { tree, text: None, breakers: Default::default() }
+    }
+
+    fn edited(&self, tree: Tree) -> Draft {
+        Draft { breakers: self.breakers.after_edit(&self.tree, &tree), tree: Rc::new(tree), text: None }
+    }
 }
 
 /// A document being edited, with its undo history.
@@ -173,7 +185,7 @@ impl Editor {
             tree_at_expand: tree.clone(),
             initial_tree: tree.clone(),
             earlier_drafts: Vec::new(),
-            draft: Draft { tree, text: None },
+            draft: Draft::new(tree),
             undo_stack: Vec::new(),
             redo_stack: Vec::new(),
             warnings: document.warnings(),
@@ -289,7 +301,7 @@ impl Editor {
     fn modify(&mut self, edit: impl FnOnce(&mut Tree)) {
         let mut tree = (*self.draft.tree).clone();
         edit(&mut tree);
-        self.commit(Draft { tree: Rc::new(tree), text: None });
+        self.commit(self.draft.edited(tree));
     }
 
     fn commit(&mut self, next: Draft) {
@@ -342,8 +354,8 @@ impl Editor {
             return;
         }
         self.commit(match Tree::from_json(text) {
-            Ok(tree) => Draft { tree: Rc::new(respell(&tree, Spelling::Released)), text: None },
-            Err(_) => Draft { tree: self.draft.tree.clone(), text: Some(Rc::from(text)) },
+            Ok(tree) => self.draft.edited(respell(&tree, Spelling::Released)),
+            Err(_) => Draft { text: Some(Rc::from(text)), ..self.draft.clone() },
         });
     }
 

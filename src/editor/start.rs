@@ -80,7 +80,7 @@ impl Editor {
         if let Some(tree) = tree {
             let is_first = !std::mem::replace(&mut self.has_draft, true);
             let replaced = (!is_first && self.draft.tree != self.initial_tree).then(|| self.last_valid.clone());
-            self.commit(Draft { tree: Rc::new(tree), text: None });
+            self.commit(Draft::new(Rc::new(tree)));
             self.initial_tree = self.draft.tree.clone();
             let is_builtin = match start {
                 Start::Copy(document) => all_builtins().any(|name| name == document.name),

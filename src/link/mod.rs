@@ -18,6 +18,7 @@ mod view_state;
 use std::fmt;
 use std::rc::Rc;
 
+use crate::scenario::redesign::mark_relays;
 use crate::scenario::schema::schema;
 use crate::scenario::{
     Document, Layout, MAX_DOCUMENT_BYTES, Run, all_builtins, builtin, builtin_revision, search_builtins,
@@ -43,9 +44,11 @@ pub(crate) const CRC32: crc::Crc<u32, crc::NoTable> = crc::Crc::<u32, crc::NoTab
 pub const VERSION: u32 = 1;
 /// The revision of the engine and components. Increment it whenever the same document, seed and actions may produce a
 /// different run.
-pub const ENGINE: u32 = 9;
+pub const ENGINE: u32 = 10;
 /// The revision in which every kill of a group covered later replicas, so that its links do not mark their outages.
 const UNMARKED_OUTAGES_ENGINE: u32 = 8;
+/// The engine whose documents do not say which workers came with a queue part.
+const UNMARKED_RELAYS_ENGINE: u32 = 9;
 /// The maximum length of a link, in bytes. A link that exceeds it is rejected.
 pub const MAX_LINK_BYTES: usize = 200_000;
 /// The length, in characters, up to which a link fits in every messenger.
@@ -595,6 +598,16 @@ fn resolve(name: &str, payload: Payload, catalog: &dyn ScenarioCatalog) -> Resul
         }
         if let Some(pinned) = &mut pinned {
             mark_outages(&mut pinned.actions, &pinned.document);
+        }
+    }
+    if payload.engine.is_none_or(|engine| engine == UNMARKED_RELAYS_ENGINE) {
+        for timed in moment.acts.iter().chain(branches.iter().flat_map(|branch| &branch.acts)) {
+            mark_relays(&mut moment.document, &timed.act);
+        }
+        if let Some(pinned) = &mut pinned {
+            for timed in &pinned.actions {
+                mark_relays(&mut pinned.document, &timed.act);
+            }
         }
     }
     let view_state = ViewState {

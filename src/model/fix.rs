@@ -16,6 +16,8 @@ pub(crate) struct Suspect<'a> {
     pub is_troubled: bool,
     /// The time from which a request is late.
     pub limit: Micros,
+    /// The one-way delay within the system.
+    pub hop: Micros,
     /// The connections that the pools of all its callers ask for.
     pub pooled: f64,
     pub shrinkage: Option<Shrinkage>,

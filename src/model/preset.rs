@@ -1,5 +1,7 @@
 //! A component's entry in the editor's palette, and the labels that several entries share.
 
+use crate::common::part_defaults::Defaults;
+
 /// A component in the palette.
 #[derive(Clone, Copy)]
 pub struct Preset {
@@ -13,6 +15,8 @@ pub struct Preset {
     pub(crate) keywords: &'static str,
     /// The group's initial fields, as JSON.
     pub(crate) fields: &'static str,
+    /// Returns the further settings that it shares with a part of Play.
+    pub(crate) defaults: fn() -> Defaults,
     /// The most useful settings: their paths within the group, and their labels.
     pub(crate) settings: &'static [(&'static str, &'static str)],
     /// The settings that are featured only while another has one of some values: the setting, the other and the values.
@@ -20,8 +24,16 @@ pub struct Preset {
 }
 
 impl Preset {
-    pub(crate) const BLANK: Preset =
-        Preset { kind: "", title: "", name: "", keywords: "", fields: "{}", settings: &[], conditions: &[] };
+    pub(crate) const BLANK: Preset = Preset {
+        kind: "",
+        title: "",
+        name: "",
+        keywords: "",
+        fields: "{}",
+        defaults: Vec::new,
+        settings: &[],
+        conditions: &[],
+    };
 }
 
 pub(crate) const SERVICE_TIME: (&str, &str) = ("service", "Mean service time");

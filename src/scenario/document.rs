@@ -227,6 +227,8 @@ schema! {
         pub disk: Option<Dist> [silent],
         /// The time a node takes to boot when it is started during the run.
         pub startup: Option<Micros> [silent],
+        /// Whether these workers only pass jobs on, so that Play can remove them with their queue.
+        pub relay: bool [silent],
         /// Settings specific to the component kind.
         pub config: Settings [silent],
     }

@@ -2,10 +2,10 @@
 
 use crate::common::calls::{CallConfig, call_settings_kind};
 use crate::model::names::Spelling;
-use crate::model::{KindInfo, Message, Settings, Site, World, find_kind};
+use crate::model::{KindInfo, Message, Settings, Site, find_kind};
 use crate::sim::{Command, Config, Template, Value};
 
-use super::{Document, Group, Problem, ProblemKind, SimAction};
+use super::{Document, Group, Problem, ProblemKind, Run, SimAction};
 
 /// A change of one group's setting during the run.
 struct Change {
@@ -84,21 +84,22 @@ impl Document {
 
 impl SimAction {
     /// Returns a message if this action has set a setting that has no effect with the other settings as they are now.
-    pub(crate) fn why_ineffective(&self, document: &Document, world: &World) -> Option<String> {
+    pub(crate) fn why_ineffective(&self, run: &Run) -> Option<String> {
+        let world = &run.world;
         if !matches!(self, SimAction::Set { .. } | SimAction::Dial { .. }) {
             return None;
         }
-        let Command::Dial { node, field, .. } = self.commands(document, world).ok()?.into_iter().next()? else {
+        let Command::Dial { node, field, .. } = self.commands(run.document(), world).ok()?.into_iter().next()? else {
             return None;
         };
-        let (changed, templates) = (world.node(node)?, &world.templates()[..document.groups.len()]);
+        let changed = world.node(node)?;
         let value_of = |group: u32, setting: &str| match group == changed.template {
             true => changed.get(setting),
             false => world.node(*world.members(group as usize).first()?)?.get(setting),
         };
         // A node that was added alone has no group, so its links are unknown.
-        templates.get(changed.template as usize)?;
-        why_ignored(Site { templates, group: changed.template, value_of: &value_of }, &field)
+        run.group(changed.template_id())?;
+        why_ignored(Site { templates: world.templates(), group: changed.template, value_of: &value_of }, &field)
     }
 }
 

@@ -27,6 +27,7 @@ mod document;
 mod fault_plan;
 mod fixed_settings;
 mod glossary;
+mod groups;
 mod ineffective;
 pub(crate) mod input;
 #[cfg(test)]
@@ -81,6 +82,7 @@ pub use document::{
 };
 pub use fault_plan::{FaultKind, FaultPlan, MAX_CONCURRENT_FAULTS, MAX_PLANS, MIN_FAULT_INTERVAL};
 pub use glossary::Term;
+pub(crate) use groups::GroupIndex;
 pub use input::{recording, recording_with};
 pub use lesson::{
     Answer, Challenge, LessonTool, Measurement, Screen, ScriptedAction, StepAction, StepResult, StepSetup, ValueUnit,

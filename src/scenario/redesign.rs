@@ -6,24 +6,32 @@
 //! | Field | Value |
 //! |---|---|
 //! | `add`, `remove` | A [`Part`] |
-//! | `CALLEE.timeout`, `CALLEE.retries` | That setting of the group's arrow to the callee |
+//! | `CALLEE.SETTING` | That setting of the group's arrow to the callee |
+//! | `count`, `cores-per-node` | The size of the group, or of its machines |
 //! | `goal` | The number of the playground's goal whose conditions begin |
 
 mod capacity;
+mod demand;
 mod draft;
 mod proxies;
 mod stores;
 
+use crate::common::calls::{CallConfig, call_settings_kind};
 use crate::model::World;
-use crate::sim::{Choice, FieldType, Value};
+use crate::model::names::Spelling;
+use crate::sim::{Choice, Config, FieldType, Value};
 
 use super::problem::excerpt;
 use super::{Document, Problem, ProblemKind, SimAction};
 use draft::Draft;
+pub(crate) use stores::mark_relays;
 
 const ADD: &str = "add";
 const REMOVE: &str = "remove";
 const GOAL: &str = "goal";
+const COUNT: &str = "count";
+/// The group's `cores`. One component has a setting of that name.
+const CORES: &str = "cores-per-node";
 pub const TIMEOUT: &str = "timeout";
 pub const RETRIES: &str = "retries";
 
@@ -113,6 +121,8 @@ pub enum Redesign {
         setting: &'static str,
         value: Value,
     },
+    Count(Value),
+    Cores(Value),
     /// From 0.
     Goal(usize),
 }
@@ -125,16 +135,37 @@ impl SimAction {
             (ADD, _) => Part::parse(value).map(Redesign::Add),
             (REMOVE, _) => Part::parse(value).map(Redesign::Remove),
             (GOAL, Value::Number(number @ 1.0..)) => Ok(Redesign::Goal(*number as usize - 1)),
+            (COUNT, _) => Ok(Redesign::Count(value.clone())),
+            (CORES, _) => Ok(Redesign::Cores(value.clone())),
             _ => {
                 let (callee, name) = field.split_once('.')?;
-                match [TIMEOUT, RETRIES].into_iter().find(|setting| *setting == name) {
-                    Some(setting) => Ok(Redesign::Arrow { callee: callee.to_owned(), setting, value: value.clone() }),
-                    None => Err(Problem::unknown("", "setting", name, [TIMEOUT, RETRIES].into_iter())),
-                }
+                call_setting(name).map(|setting| Redesign::Arrow {
+                    callee: callee.to_owned(),
+                    setting,
+                    value: value.clone(),
+                })
             }
         };
         Some((node, change))
     }
+
+    /// Returns the action that changes a key or a setting of a running group, or a setting of its arrow to a callee.
+    pub(crate) fn amendment(group: &str, callee: Option<&str>, key: &str, value: &Value) -> SimAction {
+        let field = match (callee, key) {
+            (Some(callee), _) => format!("{callee}.{key}"),
+            (None, "cores") => CORES.to_owned(),
+            (None, _) => key.to_owned(),
+        };
+        SimAction::Set { node: group.to_owned(), field, value: value.clone() }
+    }
+}
+
+/// Returns the released name of an arrow's setting.
+fn call_setting(name: &str) -> Result<&'static str, Problem> {
+    let names = || CallConfig::FIELDS.iter().map(|field| field.name);
+    let standard = |released| call_settings_kind().setting_name(released);
+    let found = names().find(|released| *released == name || standard(*released) == name);
+    found.ok_or_else(|| Problem::unknown("", "setting", name, names().map(standard)))
 }
 
 fn invalid(message: String) -> Problem {
@@ -147,6 +178,8 @@ impl Redesign {
             Redesign::Add(part) => (ADD.to_owned(), part.to_value()),
             Redesign::Remove(part) => (REMOVE.to_owned(), part.to_value()),
             Redesign::Arrow { callee, setting, value } => (format!("{callee}.{setting}"), value.clone()),
+            Redesign::Count(count) => (COUNT.to_owned(), count.clone()),
+            Redesign::Cores(cores) => (CORES.to_owned(), cores.clone()),
             Redesign::Goal(index) => (GOAL.to_owned(), Value::Number((index + 1) as f64)),
         };
         SimAction::Set { node: group.to_owned(), field, value }
@@ -157,8 +190,11 @@ impl Redesign {
             Redesign::Add(part) => tr!("add {} at {group}", part.noun()),
             Redesign::Remove(part) => tr!("remove {} at {group}", part.noun()),
             Redesign::Arrow { callee, setting, value } => {
-                tr!("set {field} of {node} to {value}", field = setting, node = format!("{group} → {callee}"))
+                let (field, value) = call_settings_kind().spell_setting(setting, value, Spelling::Standard);
+                tr!("set {field} of {node} to {value}", node = format!("{group} → {callee}"))
             }
+            Redesign::Count(value) => tr!("set {field} of {node} to {value}", field = COUNT, node = group),
+            Redesign::Cores(value) => tr!("set {field} of {node} to {value}", field = "cores", node = group),
             Redesign::Goal(index) => tr!("start goal {}", index + 1),
         }
     }
@@ -176,6 +212,11 @@ impl Redesign {
             Redesign::Add(part) => draft.add(*part).map_err(|misfit| invalid(misfit.reason()))?,
             Redesign::Remove(part) => draft.remove(*part).map_err(|misfit| invalid(misfit.reason()))?,
             Redesign::Arrow { callee, setting, value } => draft.set_call(callee, setting, value)?,
+            Redesign::Count(count) => {
+                draft.set(COUNT, count)?;
+                draft.check_size().map_err(|misfit| invalid(misfit.reason()))?;
+            }
+            Redesign::Cores(cores) => draft.set("cores", cores)?,
             Redesign::Goal(index) => {
                 let goal = design
                     .goals()
@@ -226,7 +267,11 @@ impl Draft<'_> {
         if self.role(self.name).has_call_settings() {
             return self.design.set_on_arrow(self.name, callee, setting, value);
         }
-        self.design = self.design.with_settings(&[(format!("{}.{setting}", self.name), value.clone())])?;
+        self.set(setting, value)
+    }
+
+    fn set(&mut self, key: &str, value: &Value) -> Result<(), Problem> {
+        self.design = self.design.with_settings(&[(format!("{}.{key}", self.name), value.clone())])?;
         Ok(())
     }
 }

@@ -31,6 +31,7 @@ mod rng;
 mod slots;
 mod sort;
 mod sorted_map;
+mod template_id;
 mod text;
 mod time;
 mod tooltip;
@@ -71,6 +72,7 @@ pub use record::{DropReason, Occupancy, Record, RecordId, RecordKind, Recorder};
 pub use rng::{RngPurpose, RngStream};
 pub(crate) use sort::CompactSort;
 pub use sorted_map::SortedMap;
+pub(crate) use template_id::TemplateId;
 pub(crate) use text::{excerpt, printable, sanitize, truncate};
 pub use time::{MAX_DURATION, Micros, Time, format_time};
 #[cfg(target_arch = "wasm32")]

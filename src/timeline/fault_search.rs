@@ -188,8 +188,8 @@ impl FaultSearch {
                 edits.insert(edits.partition_point(|edit| edit.at <= calm.at), calm);
             }
             let attacked = document.nemesis.as_ref().map(|nemesis| &nemesis.group);
-            let group = document.groups.iter().position(|group| Some(&group.name) == attacked);
-            let members = group.map_or(&[][..], |group| world.members(group));
+            let template = attacked.and_then(|group| world.find_template(group));
+            let members = template.map_or(&[][..], |template| world.members_of(template));
             (
                 FaultSource::Nemesis(members.iter().map(|id| (*id, world.released_name(*id).to_owned())).collect()),
                 document.length,

@@ -114,6 +114,12 @@ impl Sink for RecordRouter<'_> {
     }
 }
 
+/// Inserts an action right after the last one that changes the design, when all parts exist.
+pub(crate) fn insert_after_parts(actions: &mut Vec<TimedAction>, act: SimAction) {
+    let Some(last) = actions.iter().rposition(|timed| timed.act.redesign().is_some()) else { return };
+    actions.insert(last + 1, TimedAction { at: actions[last].at, act });
+}
+
 impl Timeline {
     /// Creates a history with no actions.
     ///

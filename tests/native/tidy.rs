@@ -386,6 +386,22 @@ fn check_floats(path: &str, text: &str) -> Vec<Finding> {
     findings
 }
 
+/// Released types hold a template's index as a plain number, so there a cast can get around `TemplateId` and `GroupIndex`.
+fn check_group_indices(path: &str, text: &str) -> Vec<Finding> {
+    if top_level_module(path).is_none() {
+        return Vec::new();
+    }
+    let mut findings = Vec::new();
+    for (index, line) in strip_comments_and_strings(text).replace("()", "").lines().enumerate() {
+        let is_indexed =
+            |owner: &&str| ["[", ".get("].iter().any(|access| line.contains(&format!("{owner}.groups{access}")));
+        if line.contains("as usize") && ["document", "design", "structure"].iter().any(is_indexed) {
+            findings.push((index + 1, "a template's index is not its group's: use `Run::group`".to_owned()));
+        }
+    }
+    findings
+}
+
 fn check_unfinished_work(path: &str, text: &str) -> Vec<Finding> {
     if !path.ends_with(".rs") {
         return Vec::new();
@@ -525,6 +541,13 @@ fn assert_rule_holds(rule: impl Fn(&str, &str) -> Vec<Finding>) {
 #[test]
 fn modules_import_only_lower_layers() {
     assert_rule_holds(check_layering);
+}
+
+#[test]
+fn no_group_is_found_by_the_index_of_a_template() {
+    assert_rule_holds(check_group_indices);
+    let bad = "let group = run.document().groups.get(node.template as usize);";
+    assert_detects(check_group_indices, "src/player/mod.rs", bad, "let group = run.group(node.template_id());");
 }
 
 #[test]

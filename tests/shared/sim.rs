@@ -44,6 +44,17 @@ pub fn choose<T>(items: impl IntoIterator<Item = T>, rng: &mut RngStream) -> Opt
     items.into_iter().nth(index)
 }
 
+/// Returns an action that changes a setting, or that adds or removes a part.
+pub fn set(node: &str, field: &str, value: &str) -> SimAction {
+    SimAction::Set { node: node.to_owned(), field: field.to_owned(), value: faultline::sim::Value::text(value) }
+}
+
+/// Returns the architecture that a Mermaid flowchart imports as.
+#[track_caller]
+pub fn import(flowchart: &str) -> Rc<Document> {
+    faultline::player::Player::from_text(flowchart).unwrap().timeline().document().clone()
+}
+
 /// Returns a built-in scenario.
 #[track_caller]
 pub fn scenario(name: &str) -> Rc<Document> {

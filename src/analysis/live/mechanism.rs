@@ -127,15 +127,17 @@ fn response([with, without]: [&[Sample]; 2]) -> Option<&Record> {
 fn load(sides: [&[Sample]; 2]) -> Option<Mechanism> {
     let mut found = None;
     let mut largest = MIN_LOAD_CHANGE;
-    for group in 0..sides[0].first()?.threads.len() {
+    let has_group = |side: &[Sample], group| side.iter().any(|sample| sample.threads.contains_key(&group));
+    for &group in sides[0].last()?.threads.keys().filter(|group| has_group(sides[1], **group)) {
         let shares = sides.map(|side| {
-            let busy: f64 = side.iter().map(|sample| f64::from(sample.threads[group].busy)).sum();
-            busy / side.iter().map(|sample| f64::from(sample.threads[group].all)).sum::<f64>().max(1.0)
+            let threads = || side.iter().filter_map(|sample| sample.threads.get(&group));
+            let busy: f64 = threads().map(|threads| f64::from(threads.busy)).sum();
+            busy / threads().map(|threads| f64::from(threads.all)).sum::<f64>().max(1.0)
         });
         let change = (shares[0] - shares[1]).abs();
         if change > largest && shares[0] > MIN_LOAD_CHANGE / 2.0 {
             largest = change;
-            found = Some(Mechanism::Load { group: group as u32, shares });
+            found = Some(Mechanism::Load { group: group.raw(), shares });
         }
     }
     found

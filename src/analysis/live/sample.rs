@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::model::Record;
-use crate::sim::{Micros, NodeId, RecordId, SortedMap, Time};
+use crate::sim::{Micros, NodeId, RecordId, SortedMap, TemplateId, Time};
 use crate::trace::indicators::Level;
 use crate::trace::ledger::Durations;
 
@@ -65,7 +65,7 @@ pub(super) struct Sample {
     pub rescued: u64,
     pub fates: SortedMap<Fate, u64>,
     /// By group, at the end.
-    pub threads: Vec<Threads>,
+    pub threads: SortedMap<TemplateId, Threads>,
     /// The messages that cut links dropped.
     pub dropped: u64,
     pub served_by_watched: u64,

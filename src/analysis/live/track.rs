@@ -13,7 +13,7 @@ use crate::trace::indicators::{Level, Meter};
 
 use super::health::Health;
 use super::instruments::Instruments;
-use super::sample::{Fate, Point, Request, Sample, Threads};
+use super::sample::{Fate, Point, Request, Sample};
 
 /// The most events that one sample keeps.
 const MAX_EVENTS: usize = 8;
@@ -152,9 +152,11 @@ impl Track {
         let unseen: u64 =
             [JOBS_FAILED, LOST_WRITES, OPTIONAL_CALLS_FAILED].iter().map(|metric| run.metrics.count(metric)).sum();
         sample.unseen = unseen - std::mem::replace(&mut self.unseen_count, unseen);
-        sample.threads = vec![Threads::default(); run.document().groups.len()];
-        for (_, node) in run.world.nodes().filter(|(_, node)| node.status == Status::Up) {
-            let Some(threads) = sample.threads.get_mut(node.template as usize) else { continue };
+        for (_, node) in run.world.nodes() {
+            let threads = sample.threads.or_default(node.template_id());
+            if node.status != Status::Up {
+                continue;
+            }
             threads.all += node.machine.cores;
             threads.busy += node.machine.cores.min(node.occupancy().busy() + node.blocked);
         }

@@ -6,7 +6,7 @@ use crate::analysis::{
     Account, Cause, Damage, Direction, Ending, Explanation, Finding, Harm, Incident, Measure, Place, Remedies,
     Requests, Sustainer, Trouble, latency_metric,
 };
-use crate::player::{MetricComparison, Outcome, describe_trigger, opening, standard_settings};
+use crate::player::{MetricComparison, Outcome, describe_trigger, opening};
 use crate::sim::Time;
 use crate::timeline::Timeline;
 
@@ -21,7 +21,7 @@ pub fn as_json(sides: [&Timeline; 2], outcome: &Outcome) -> Json {
             "untested_actions": explanation.map(|explanation| explanation.untested),
             "runs": explanation.map(|explanation| explanation.runs),
             "incident": explanation.and_then(|explanation| explanation.incident.as_ref()).map(incident),
-            "mechanism": outcome.remedies.get(side).or(outcome.remedies.first()).and_then(|found| mechanism(found, sides[side])),
+            "mechanism": outcome.remedies.get(side).or(outcome.remedies.first()).and_then(|found| mechanism(found)),
         })
     };
     json!({
@@ -152,7 +152,7 @@ fn harm_name(harm: Harm) -> &'static str {
     }
 }
 
-fn mechanism(remedies: &Remedies, side: &Timeline) -> Option<Json> {
+fn mechanism(remedies: &Remedies) -> Option<Json> {
     if remedies.tested.len() + remedies.untested == 0 {
         return None;
     }
@@ -165,7 +165,7 @@ fn mechanism(remedies: &Remedies, side: &Timeline) -> Option<Json> {
             Some(callee) => format!("{} to {callee}.call", candidate.group),
             None => candidate.group.clone(),
         };
-        let settings = standard_settings(candidate, side.document()).into_iter();
+        let settings = candidate.standard_settings().into_iter();
         changes.push(json!({
             "change": candidate.fix.id,
             "label": candidate.fix.label,

@@ -153,8 +153,8 @@ fn run_fault_free(suite: &Suite, json: &str, workload: Option<bool>, seed: u64) 
 
 /// Returns the name of a group's first member.
 fn first_member(run: &Run, group: &str) -> String {
-    let index = run.document().groups.iter().position(|other| other.name == group);
-    let mut nodes = run.world.nodes().filter(|(_, node)| Some(node.template as usize) == index);
+    let template = run.world.find_template(group);
+    let mut nodes = run.world.nodes().filter(|(_, node)| Some(node.template_id()) == template);
     nodes.next().map_or_else(|| group.to_owned(), |(id, _)| run.world.released_name(id).to_owned())
 }
 

@@ -98,7 +98,7 @@ fn ejections_stay_within_their_limit() {
         set(
             &mut editor,
             "lb",
-            json!({ "config.timeout": "200ms", "config.breaker": 3, "config.max_ejection_percent": percent }),
+            json!({ "config.timeout": "200ms", "config.health_check_interval": "60s", "config.breaker": 3, "config.max_ejection_percent": percent }),
         );
         let mut run = start(&editor);
         act(&mut run, "kill", "api");

@@ -355,6 +355,10 @@ impl Design {
         self.groups[group].kind.role()
     }
 
+    pub fn is_lookup(&self, call: &Arrow) -> bool {
+        self.is_cache_aside(call.to) && self.kind(call.from).has_call_settings()
+    }
+
     pub fn title(&self, group: usize) -> String {
         self.groups[group].title.clone()
     }

@@ -38,8 +38,7 @@ pub struct Load {
 }
 
 fn lookup_timeout(design: &Design, call: &Arrow) -> Option<Micros> {
-    let is_lookup = design.is_cache_aside(call.to) && design.kind(call.from).has_call_settings();
-    is_lookup.then(|| round_trip(design, call) + LOOKUP_TIMEOUT)
+    design.is_lookup(call).then(|| round_trip(design, call) + LOOKUP_TIMEOUT)
 }
 
 fn round_trip(design: &Design, call: &Arrow) -> Micros {

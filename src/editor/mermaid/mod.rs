@@ -151,11 +151,6 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
                 path::set(&mut fields, "config.write_fraction", 1.0_f64.to_tree());
             }
         }
-        // Without health checks, some requests would keep probing a lost replica.
-        let servers: u32 = design.callees(index).map(|callee| design.groups[callee].count).sum();
-        if group.kind == Kind::Balancer && servers > 1 {
-            path::set(&mut fields, "config.health_check_interval", text("1s"));
-        }
         if design.balances_across_regions(index) {
             path::set(&mut fields, "config.choice", text("nearest"));
         }

@@ -1,6 +1,7 @@
 //! Writes the settings of each call. Its notes describe those settings, and name the words that changed none.
 
 use crate::common::calls::FALLBACK_SETTING;
+use crate::common::part_defaults::LOOKUP_BREAKER;
 use crate::editor::design::{add_call, text};
 use crate::editor::path;
 use crate::editor::references::link_index;
@@ -79,6 +80,7 @@ pub fn write_call(tree: &mut Tree, design: &Design, call: &Arrow, timeout: Optio
     let optional_timeout = (call.mode == Mode::Optional).then_some(OPTIONAL_TIMEOUT);
     let has_breaker = call.mode == Mode::Optional || has_fallback && !design.is_cache_aside(call.to);
     for (name, value) in [
+        ("breaker", design.is_lookup(call).then(|| LOOKUP_BREAKER.to_tree())),
         ("types", (!types.is_empty()).then(|| text(&types.join(", ")))),
         ("share", call.share.map(|share| share.to_tree())),
         ("requests", requests(design, call).map(text)),

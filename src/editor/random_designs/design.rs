@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use serde_json::{Map, Value as Json, json};
 
+use crate::editor::design::new_group;
 use crate::editor::palette::Preset;
 use crate::model::find_kind;
 use crate::scenario::{Document, Run};
@@ -85,8 +86,8 @@ impl Design {
 
     /// Adds a group with the palette's settings.
     fn add(&mut self, kind: &str) -> usize {
-        let fields = Preset::for_kind(kind).map_or("{}", |preset| preset.fields);
-        let mut group: Json = serde_json::from_str(fields).expect("a preset is JSON");
+        let fields = Preset::for_kind(kind).map_or("{}".to_owned(), |preset| new_group("", preset).json());
+        let mut group: Json = serde_json::from_str(&fields).expect("a preset is JSON");
         group["name"] = json!(format!("{kind}{}", self.groups.len()));
         group["kind"] = json!(kind);
         if !matches!(kind, "generator" | "ledger" | "autoscaler") {

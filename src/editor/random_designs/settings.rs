@@ -110,7 +110,12 @@ pub fn a_change_before_the_load_equals_the_same_value_from_the_start(seeds: u64)
                 && (has_backend || !matches!(field.name, "fanout" | "parts"))
                 && !matches!(
                     field.name,
-                    "poll" | "patience" | "failover_time" | "max_connections" | "health_check_interval"
+                    "poll"
+                        | "poll_timeout"
+                        | "patience"
+                        | "failover_time"
+                        | "max_connections"
+                        | "health_check_interval"
                 )
         };
         let comparable: Vec<_> = settings(&design).into_iter().filter(is_comparable).collect();

@@ -30,6 +30,7 @@ pub fn candidates(kind: &str, field: &Field) -> Vec<Json> {
         (.., "think" | "poll" | "max_wait" | "open" | "decay" | "every") => json!(["20ms", "300ms", "2s"]),
         (.., "ttl" | "grace" | "visibility" | "failover_time") => json!(["200ms", "1s", "3s"]),
         (.., "cooldown" | "queue_cooldown" | "stabilization") => json!(["0s", "3s"]),
+        (.., "poll_timeout") => json!(["0s", "50ms"]),
         (.., "peak_start" | "peak_duration") => json!(["1s", "4s"]),
         (
             ..,

@@ -20,8 +20,8 @@ impl Player {
 
     /// Returns the name of a node's group. A node that was added during the run may have none.
     pub fn group_of(&self, id: NodeId) -> Option<&str> {
-        let template = self.timeline.run().world.node(id)?.template;
-        self.timeline.document().groups.get(template as usize).map(|group| &*group.name)
+        let run = self.timeline.run();
+        run.initial_group(run.world.node(id)?.template_id()).map(|group| &*group.name)
     }
 
     /// Returns the groups that a node's group calls, each with a link that stands for the arrow.
@@ -129,18 +129,18 @@ impl Player {
     }
 
     fn group_positions(&self) -> Vec<(String, Position)> {
-        let (world, groups) = (&self.timeline.run().world, self.timeline.document().groups.iter());
-        groups
-            .zip(0..)
-            .filter_map(|(group, index)| Some((group.name.clone(), self.viewport.group_position(index, world)?)))
+        let run = self.timeline.run();
+        run.groups()
+            .filter_map(|(template, group)| {
+                Some((group.name.clone(), self.viewport.group_position(template.raw(), &run.world)?))
+            })
             .collect()
     }
 
     /// Selects the component or arrow that an edit has added to `old_document`.
     pub(super) fn select_added(&mut self, edit: &EditCommand, old_document: &Document) {
         let (document, world) = (self.timeline.document(), &self.timeline.run().world);
-        let first_member =
-            |name: &str| world.members(document.groups.iter().position(|group| group.name == name)?).first().copied();
+        let first_member = |name: &str| world.members_of(world.find_template(name)?).first().copied();
         let added = match edit {
             // A selection's settings would push the list of regions out of view.
             EditCommand::Region(RegionEdit::Add { .. }) => return self.viewport.selection().clear(),

@@ -360,7 +360,7 @@ impl Player {
                 self.notices.info(tr!("{a} and {b} are connected, but never exchange messages."));
             }
             _ => {
-                if let Some(message) = sim_action.why_ineffective(self.timeline.document(), world) {
+                if let Some(message) = sim_action.why_ineffective(self.timeline.run()) {
                     self.notices.reject(&message);
                 }
             }

@@ -364,8 +364,8 @@ impl Player {
     }
 
     pub(in crate::player) fn templates_of(&self, groups: &[String]) -> Vec<u32> {
-        let named = (0..).zip(&self.timeline.document().groups).filter(|(_, group)| groups.contains(&group.name));
-        named.map(|(template, _)| template).collect()
+        let named = self.timeline.run().groups().filter(|(_, group)| groups.contains(&group.name));
+        named.map(|(template, _)| template.raw()).collect()
     }
 
     /// Brings the lesson's state and the canvas in line with the run and the mode.

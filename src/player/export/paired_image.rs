@@ -148,8 +148,8 @@ pub(super) fn draw_canvas(
     let run = timeline.run();
     if run.document().has_calls() {
         let max_replicas = ((height / NODE_HEIGHT) as usize).max(1);
-        let groups = 0..run.document().groups.len() as u32;
-        let stacked = groups.filter(|group| run.world.members(*group as usize).len() > max_replicas).collect();
+        let large = run.groups().filter(|(template, _)| run.world.members_of(*template).len() > max_replicas);
+        let stacked = large.map(|(template, _)| template.raw()).collect();
         viewport.set_focus(Focus { stacked, ..Focus::default() });
     }
     viewport.resize(width, height, &run.world);

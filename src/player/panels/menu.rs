@@ -33,9 +33,9 @@ impl MenuEntry {
     /// Disables an entry that adds to a group which has a node already and cannot grow.
     pub(crate) fn unless_fixed_size(self, world: &World, document: &Document) -> MenuEntry {
         let Action::Act(SimAction::Add { what, .. }) = &self.action else { return self };
-        let Some(index) = document.groups.iter().position(|group| group.name == *what) else { return self };
-        match find_kind(&document.groups[index].kind).and_then(|kind| kind.why_fixed_size) {
-            Some(reason) => self.disabled_if(!world.members(index).is_empty(), reason),
+        let Some((group, template)) = document.group(what).zip(world.find_template(what)) else { return self };
+        match find_kind(&group.kind).and_then(|kind| kind.why_fixed_size) {
+            Some(reason) => self.disabled_if(!world.members_of(template).is_empty(), reason),
             None => self,
         }
     }
@@ -53,12 +53,13 @@ impl MenuEntry {
 pub fn menu(player: &Player, target: Target) -> Vec<MenuEntry> {
     let timeline = player.timeline();
     let (world, document) = (&timeline.run().world, timeline.document());
+    let design = if world.is_rewired() { timeline.run().structure() } else { document };
     let timed = timed_faults(player, target).into_iter().map(timed_entry);
     match target {
         Target::Node(id) if player.view().also.len() > 1 && player.selected_nodes().contains(&id) => {
             multi_selection_menu(player, &player.selected_nodes())
         }
-        Target::Node(id) => timed.chain(node_menu(world, document, id)).collect(),
+        Target::Node(id) => timed.chain(node_menu(world, design, id)).collect(),
         Target::Link(a, b) => timed.chain(link_menu(world, document, a, b)).collect(),
         Target::Flight(record) if world.flight(record).is_none() => past_message_menu(player, record),
         Target::Flight(record) => message_menu(world, document, record),
@@ -207,7 +208,7 @@ fn group_and_zone_entries(world: &World, document: &Document, node: &Node) -> Ve
         ]
     };
     let mut entries = Vec::new();
-    if let Some(group) = document.groups.get(node.template as usize) {
+    if let Some(group) = document.group(world.released_group(node.id)) {
         let add = entry("Add a node", 'n', SimAction::Add { what: group.name.clone(), name: None });
         entries.extend(in_submenu("Group", [add.unless_fixed_size(world, document)]));
         // The inspector validates every entry several times per second, which is too slow for a large group.

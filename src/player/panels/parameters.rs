@@ -1,6 +1,6 @@
 //! Controls for component settings and scenario parameters.
 
-use crate::model::{KindInfo, find_kind};
+use crate::model::KindInfo;
 use crate::player::Player;
 use crate::scenario::parameter_range;
 use crate::sim::{Field, FieldKind, Value};
@@ -66,12 +66,12 @@ pub fn parameters(player: &Player) -> Vec<ParameterModel> {
     let timeline = player.timeline();
     let (world, document) = (&timeline.run().world, timeline.document());
     let model = |(index, parameter): (usize, &crate::scenario::Parameter)| {
-        let group = document.groups.iter().position(|group| group.name == parameter.group)?;
-        let kind = find_kind(&document.groups[group].kind)?;
+        let template = world.find_template(&parameter.group)?;
+        let kind = document.kind_of(&parameter.group)?;
         let field = kind.fields().iter().find(|field| field.name == parameter.field)?;
-        let member = world.nodes().find(|(_, node)| node.template as usize == group);
+        let member = world.nodes_of(template).next();
         // An empty group shows the value that its next member would get.
-        let current = member.map_or_else(|| world.preset(group as u32, field.name), |(_, node)| node.get(field.name));
+        let current = member.map_or_else(|| world.preset(template.raw(), field.name), |node| node.get(field.name));
         let value = current.unwrap_or_else(|| (field.default)());
         let range = parameter_range(parameter, &(field.kind)());
         Some(ParameterModel {

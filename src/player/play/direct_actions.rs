@@ -24,7 +24,7 @@ pub fn add_buttons(player: &Player) -> Vec<AddButton> {
     let run = player.timeline().run();
     let mut buttons = Vec::new();
     for (template, at) in player.viewport().openings() {
-        let Some(group) = run.document().groups.get(template as usize) else { continue };
+        let Some((_, group)) = run.groups().find(|(own, _)| own.raw() == template) else { continue };
         let action = Action::Act(SimAction::Add { what: group.name.clone(), name: None });
         // The first node of a playground may have a name of its own, such as Ana.
         let label = match player.timeline().playground() {

@@ -19,7 +19,10 @@ pub fn growing_groups(timeline: &Timeline) -> Vec<u32> {
             !is_client && kind.why_fixed_size.is_none() && kind.naming != Naming::Singleton && group.count > 0
         })
     };
-    let mut groups: Vec<(u32, &Group)> = (0..).zip(&document.groups).filter(|(_, group)| can_grow(group)).collect();
+    let mut groups: Vec<(u32, &Group)> = Vec::new();
+    for group in document.groups.iter().filter(|group| can_grow(group)) {
+        groups.extend(run.world.find_template(&group.name).map(|template| (template.raw(), group)));
+    }
     // Of equal groups, the later is nearer to where the work is done.
     groups.compact_sort_by_key(|(template, group)| (u32::MAX - group.count, u32::MAX - template));
     let several = groups.iter().filter(|(_, group)| group.count > 1).count();

@@ -147,7 +147,7 @@ fn offer_words(change: &Redesign, group: &str, design: &Document) -> (String, St
             tr!("Cut the timeout to {}", format_duration(duration(value)))
         }
         Redesign::Arrow { value, .. } => tr!("Wait up to {}", format_duration(duration(value))),
-        Redesign::Goal(_) => change.describe(&name),
+        Redesign::Count(_) | Redesign::Cores(_) | Redesign::Goal(_) => change.describe(&name),
     };
     (label, String::new())
 }
@@ -188,7 +188,7 @@ pub(super) fn describe(timeline: &Timeline, action: &SimAction) -> Option<Accoun
             tr!("You set the retries of {name} → {} to {value}.", design.display_name(&callee)),
             tr!("A retry hides a failure, but it takes time and adds load."),
         ),
-        Redesign::Arrow { callee, value, .. } => (
+        Redesign::Arrow { callee, setting: TIMEOUT, value } => (
             tr!(
                 "You set the timeout of {name} → {} to {}.",
                 design.display_name(&callee),
@@ -196,6 +196,7 @@ pub(super) fn describe(timeline: &Timeline, action: &SimAction) -> Option<Accoun
             ),
             tr!("A short timeout notices a lost call sooner, but also gives up on slow ones."),
         ),
+        Redesign::Arrow { .. } | Redesign::Count(_) | Redesign::Cores(_) => return None,
         Redesign::Goal(index) => (tr!("Goal {} has started.", index + 1), tr!("{}", design.goals().get(index)?.why)),
     };
     Some(Account { gesture, why })

@@ -1,7 +1,5 @@
 //! The remedies that Play offers: those that a playground declares, or those that help an architecture in a test.
 
-use std::rc::Rc;
-
 use crate::analysis::{Candidate, RemedySearch};
 use crate::link::BaselineRun;
 use crate::player::Player;
@@ -91,7 +89,10 @@ pub(super) fn apply(player: &Player, index: usize, mut run: BaselineRun) -> Opti
     match player.timeline().playground() {
         Some(playground) => run.settings = playground.remedies.get(index)?.applied_to(&run.settings),
         None => {
-            run.document = Rc::new(player.play.suggestions.as_ref()?.offered.get(index)?.applied_to(&run.document)?)
+            let candidate = player.play.suggestions.as_ref()?.offered.get(index)?;
+            if !candidate.apply(&mut run.document, &mut run.actions) {
+                return None;
+            }
         }
     }
     Some(run)

@@ -95,7 +95,7 @@ fn traffic_slider(player: &Player) -> Option<SliderModel> {
     let run = player.timeline().run();
     let is_load = |kind: &str| find_kind(kind).is_some_and(|kind| kind.load_source.is_some());
     let (_, node) = run.world.nodes().find(|(_, node)| is_load(node.kind))?;
-    let (group, kind) = run.document().groups.get(node.template as usize).zip(find_kind(node.kind))?;
+    let (group, kind) = run.initial_group(node.template_id()).zip(find_kind(node.kind))?;
     let field = kind.fields().iter().find(|field| field.unit == RATE_UNIT)?;
     let (_, Value::Number(designed @ f64::MIN_POSITIVE..)) = kind.setting(field.name, &group.config)? else {
         return None;
@@ -104,7 +104,7 @@ fn traffic_slider(player: &Player) -> Option<SliderModel> {
     // Users of a closed loop have no rate.
     let change =
         SimAction::Set { node: group.name.clone(), field: field.name.to_owned(), value: Value::Number(2.0 * designed) };
-    if change.why_ineffective(run.document(), &run.world).is_some() {
+    if change.why_ineffective(run).is_some() {
         return None;
     }
     let slider = Slider::of(field.kind, Some((0.0, field.kind.range()?.1.min(MAX_TRAFFIC_FACTOR * designed))))?;

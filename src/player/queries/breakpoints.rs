@@ -29,13 +29,14 @@ pub struct BreakpointChoices {
 /// Returns the form's choices for a draft at the cursor.
 pub fn choices(timeline: &Timeline, draft: &BreakpointDraft) -> BreakpointChoices {
     let run = timeline.run();
-    let groups = (0..).zip(&run.document().groups).map(|(index, group)| {
-        let shown = run.world.group_name(index);
-        if run.world.to_released(shown) == group.name { shown.to_owned() } else { group.name.clone() }
+    let groups = run.groups().filter_map(|(template, group)| {
+        let shown = run.world.group_name(template.raw());
+        // A group's only node may have the group's display name.
+        if run.world.find(shown).is_some() {
+            return None;
+        }
+        Some(if run.world.to_released(shown) == group.name { shown.to_owned() } else { group.name.clone() })
     });
-    // A group's only node may have the group's display name.
-    let groups = groups.zip(0..).filter(|(_, index)| run.world.find(run.world.group_name(*index)).is_none());
-    let groups = groups.map(|(name, _)| name);
     let nodes = run.world.nodes().map(|(_, node)| node.name.to_string());
     let locations = || groups.chain(nodes).take(200).collect();
     let standard = |vocabulary: Vocabulary, name: &str| vocabulary.standard(name).into_owned();

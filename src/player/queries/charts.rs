@@ -206,7 +206,7 @@ fn parameter_change(timeline: &Timeline, action: &SimAction, index: usize) -> Op
 fn initial_setting(timeline: &Timeline, node: NodeId, field: &str) -> Option<(&'static str, f64)> {
     let run = timeline.run();
     let state = run.world.node(node)?;
-    initial_value(run.document().groups.get(state.template as usize), state.kind, field)
+    initial_value(run.initial_group(state.template_id()), state.kind, field)
 }
 
 /// Returns the value to which an action sets a node's setting, directly or through a parameter of its group.
@@ -218,7 +218,7 @@ fn setting_change(timeline: &Timeline, action: &SimAction, node: NodeId, field: 
             (name == field).then_some(value)
         }
         SimAction::Dial { dial: name, value } => {
-            let group = document.groups.get(world.node(node)?.template as usize)?;
+            let group = timeline.run().initial_group(world.node(node)?.template_id())?;
             let (parameter, value) = document.parameter(name, value).ok()?;
             (parameter.group == group.name && parameter.field == field).then_some(value)
         }

@@ -48,7 +48,7 @@ impl Outcome {
         for (side, explanation) in study.explanations.iter().enumerate() {
             let mut sentences = vec![explain(SIDE_LETTERS[side], explanation, sides[side].document())];
             if let Some(remedies) = study.remedies.get(side) {
-                sentences.extend(super::remedies::describe(remedies, sides[side].document()));
+                sentences.extend(super::remedies::describe(remedies));
             }
             outcome.paragraphs.push(sentences.join(" "));
         }

@@ -1,10 +1,7 @@
 //! Words the changes that were tested against an incident, with the gain and the cost of each.
 
-use crate::analysis::{Candidate, Damage, Harm, Remedies};
-use crate::common::calls::call_settings_kind;
-use crate::model::names::Spelling;
-use crate::scenario::Document;
-use crate::sim::{Value, fixed};
+use crate::analysis::{Damage, Harm, Remedies};
+use crate::sim::fixed;
 
 use super::explanation::list;
 
@@ -12,14 +9,7 @@ use super::explanation::list;
 const MIN_SHARE: f64 = 0.15;
 const MIN_DIFFERENCE: f64 = 3.0;
 
-/// Returns a candidate's settings by their standard names.
-pub fn standard_settings(candidate: &Candidate, document: &Document) -> Vec<(String, Value)> {
-    let kind = if candidate.callee.is_some() { None } else { document.kind_of(&candidate.group) };
-    let kind = kind.unwrap_or_else(call_settings_kind);
-    candidate.fix.settings.iter().map(|(name, value)| kind.spell_setting(name, value, Spelling::Standard)).collect()
-}
-
-pub fn describe(remedies: &Remedies, document: &Document) -> Vec<String> {
+pub fn describe(remedies: &Remedies) -> Vec<String> {
     let count = remedies.tested.len();
     if count == 0 {
         return Vec::new();
@@ -34,7 +24,7 @@ pub fn describe(remedies: &Remedies, document: &Document) -> Vec<String> {
     ];
     for tested in best {
         let settings =
-            standard_settings(&tested.candidate, document).into_iter().map(|(name, value)| format!("{name} = {value}"));
+            tested.candidate.standard_settings().into_iter().map(|(name, value)| format!("{name} = {value}"));
         let settings = Vec::from_iter(settings).join(", ");
         let label = &tested.candidate.fix.label;
         let (gains, costs) = changes(&remedies.damage, &tested.damage);

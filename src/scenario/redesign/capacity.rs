@@ -1,26 +1,26 @@
 //! The parts that change the size, the number or the place of a group's machines.
 
 use crate::common::calls::MAX_REPLICAS;
+use crate::common::part_defaults;
 use crate::model::CallRole;
 use crate::model::CallRole::{Cache, Clients, Database, Proxy, Queue, Service, Worker};
 use crate::scenario::Group;
-use crate::sim::{FieldType, Micros, Value};
+use crate::sim::{FieldType, Value};
 
 use super::Misfit;
 use super::draft::Draft;
 
 /// The biggest machine, as a multiple of a group's first.
 const MAX_SIZE: u32 = 4;
+/// The most nodes that one action gives a group. The estimate of a link's replay time does not count them.
+const MAX_COUNT: u32 = 256;
 /// The roles whose nodes can come and go. A log's partitions stay on their brokers.
 const ELASTIC: [CallRole; 6] = [Proxy, Cache, Service, Database, Queue, Worker];
 const ZONES: [&str; 2] = ["zone-a", "zone-b"];
-/// An autoscaler decides this many times within the scenario's duration, and may add this many nodes or double the group.
-const DECISIONS: u64 = 12;
-const AUTOSCALER_ROOM: u32 = 8;
 
 impl Draft<'_> {
     fn base_cores(&self) -> u32 {
-        self.world.find_template(self.name).map_or(1, |index| self.world.templates()[index as usize].base_cores)
+        self.world.find_template(self.name).map_or(1, |template| self.world.template(template).base_cores)
     }
 
     pub fn enlarge(&mut self) -> Result<(), Misfit> {
@@ -82,6 +82,17 @@ impl Draft<'_> {
         self.check_primary(self.group())
     }
 
+    /// Checks that a running group can have the size that it has been given.
+    pub fn check_size(&self) -> Result<(), Misfit> {
+        if !self.is_own(&ELASTIC) {
+            return Err(Misfit::WrongComponent);
+        }
+        if !(1..=MAX_COUNT).contains(&self.group().count) {
+            return Err(Misfit::AtLimit);
+        }
+        self.check_primary(self.group())
+    }
+
     /// Checks that a group keeps a place in the zone of its primary.
     fn check_primary(&self, group: &Group) -> Result<(), Misfit> {
         let nodes = self.world.find_template(&group.name).into_iter().flat_map(|index| self.world.nodes_of(index));
@@ -100,13 +111,11 @@ impl Draft<'_> {
         self.check_elastic()?;
         self.check_balanced()?;
         let count = self.group().count.max(1);
-        let config = [
+        let mut config = vec![
             ("metric", Value::text(if self.role(self.name) == Worker { "queue-depth" } else { "utilization" })),
             ("least", count.to_value()),
-            ("most", (count + count.max(AUTOSCALER_ROOM)).to_value()),
-            ("every", Micros(self.design.length.0 / DECISIONS).to_value()),
-            ("stabilization", Micros(self.design.length.0 / 2).to_value()),
         ];
+        config.extend(part_defaults::autoscaler(count, self.design.length));
         let autoscaler = self.new_group("autoscaler", &config).name.clone();
         self.design.links.push(self.new_link(&autoscaler, self.name, None));
         Ok(())

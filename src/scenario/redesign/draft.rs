@@ -1,10 +1,10 @@
 //! A design that is being changed at one group, with what the parts need to know about it.
 
 use crate::common::calls::{CallConfig, FALLBACK_SETTING};
-use crate::common::request_type::Mix;
+use crate::common::part_defaults::MIN_HOP;
 use crate::model::{CallRole, Settings, World, find_kind};
 use crate::scenario::schema::Schema;
-use crate::scenario::{Document, Group, LinkRule, Problem};
+use crate::scenario::{Document, Group, GroupIndex, LinkRule, Problem};
 use crate::sim::{Config, Dist, LinkProfile, Machine, Micros, Value};
 use crate::systems::SYSTEMS;
 
@@ -45,10 +45,6 @@ impl Group {
 }
 
 impl Document {
-    pub(crate) fn group(&self, name: &str) -> Option<&Group> {
-        self.groups.iter().find(|group| group.name == name)
-    }
-
     /// Returns a setting of the calls along an arrow, unless there are no such calls.
     pub(crate) fn arrow_setting(&self, from: &str, to: &str, name: &str) -> Option<Value> {
         let call = self.links.iter().find(|link| link.between.0 == from && link.between.1 == to)?.call.as_ref()?;
@@ -58,6 +54,18 @@ impl Document {
 
     pub(crate) fn arrow_timeout(&self, from: &str, to: &str) -> Micros {
         duration(self.arrow_setting(from, to, TIMEOUT))
+    }
+
+    /// Returns the delay of a link within the system: that of its fastest arrow.
+    fn inner_delay(&self) -> Dist {
+        let arrows = self.links.iter().filter(|link| link.call.is_some());
+        let delays = arrows.map(|link| link.delay.clone().unwrap_or_else(|| LinkProfile::default().delay));
+        delays.min_by_key(Dist::median).unwrap_or_default()
+    }
+
+    /// Returns the time of one hop within the system, to which new parts scale their timers.
+    pub(crate) fn hop(&self) -> Micros {
+        self.inner_delay().median().max(MIN_HOP)
     }
 
     pub(crate) fn autoscaler_of(&self, group: &str) -> Option<&Group> {
@@ -76,24 +84,17 @@ impl LinkRule {
     }
 }
 
-/// What the clients send, per second.
-#[derive(Default)]
-pub(super) struct Demand {
-    pub requests: f64,
-    pub writes: f64,
-}
-
 pub(super) struct Draft<'a> {
     pub design: Document,
     /// The group that the change is at.
     pub name: &'a str,
-    index: usize,
+    index: GroupIndex,
     pub world: &'a World,
 }
 
 impl<'a> Draft<'a> {
     pub fn new(design: Document, name: &'a str, world: &'a World) -> Result<Draft<'a>, Problem> {
-        let Some(index) = design.groups.iter().position(|group| group.name == name) else {
+        let Some((index, _)) = design.indexed_groups().find(|(_, group)| group.name == name) else {
             return Err(Problem::unknown("", "group", name, design.groups.iter().map(|group| &*group.name)));
         };
         Ok(Draft { design, name, index, world })
@@ -172,36 +173,15 @@ impl<'a> Draft<'a> {
             || self.arrows_from(self.caller(arrow)).into_iter().any(|other| replaced(other) == self.callee(arrow))
     }
 
-    /// Returns the delay of a link within the system: that of its fastest arrow.
-    pub fn inner_delay(&self) -> Dist {
-        let arrows = self.design.links.iter().filter(|link| link.call.is_some());
-        let delays = arrows.map(|link| link.delay.clone().unwrap_or_else(|| LinkProfile::default().delay));
-        delays.min_by_key(Dist::median).unwrap_or_default()
-    }
-
-    /// Returns the time of so many hops within the system, to which the new parts scale their timers.
     pub fn hops(&self, count: u64) -> Micros {
-        Micros(count * self.inner_delay().median().max(Micros::ms(5)).0)
-    }
-
-    pub fn demand(&self) -> Demand {
-        let mut demand = Demand::default();
-        for clients in self.design.groups.iter().filter(|group| CallRole::of(&group.kind) == CallRole::Clients) {
-            let users = clients.number("population");
-            let cycle = duration(clients.setting("think")) + self.hops(2);
-            let each = if users > 0.0 { users * 1e6 / cycle.0 as f64 } else { clients.number("rate") };
-            let rate = each * f64::from(clients.count);
-            demand.requests += rate;
-            demand.writes += rate * Mix::in_settings(&clients.config).write_share(clients.number("write_fraction"));
-        }
-        demand
+        Micros(count * self.design.hop().0)
     }
 
     pub fn new_link(&self, from: &str, to: &str, call: Option<Settings>) -> LinkRule {
         LinkRule {
             between: (from.to_owned(), to.to_owned()),
             call,
-            delay: Some(self.inner_delay()),
+            delay: Some(self.design.inner_delay()),
             ..LinkRule::blank()
         }
     }
@@ -232,9 +212,9 @@ impl<'a> Draft<'a> {
 
     /// A removed group keeps its name while it drains, and records still need its kind afterward.
     fn is_free(&self, name: &str, kind: &str) -> bool {
-        let is_reusable = |index: u32| {
-            let is_alike = self.world.templates()[index as usize].kind == kind;
-            self.world.is_unused(index) || is_alike && self.world.members(index as usize).is_empty()
+        let is_reusable = |template| {
+            let is_alike = self.world.template(template).kind == kind;
+            self.world.is_unused(template) || is_alike && self.world.members_of(template).is_empty()
         };
         self.world.find_template(name).is_none_or(is_reusable)
             && self.design.groups.iter().all(|group| !group.matches_name(name) && group.node_prefix() != name)

@@ -1,18 +1,11 @@
 //! The parts that stand between a group and its callers: a load balancer and a rate limiter.
 
+use crate::common::part_defaults;
 use crate::model::CallRole::{Clients, Proxy, Service};
-use crate::sim::{FieldType, Micros, Value};
+use crate::sim::{Micros, Value};
 
 use super::draft::{Draft, duration};
-use super::{Misfit, Part, TIMEOUT};
-
-/// The interval of health checks, in hops, and the most of them within a call's timeout.
-const CHECK_HOPS: u64 = 10;
-const CHECKS_PER_TIMEOUT: u64 = 4;
-/// A limiter admits this multiple of the present traffic, in bursts of so many seconds but at least so many requests.
-const HEADROOM: f64 = 1.5;
-const BURST_SECONDS: f64 = 0.2;
-const MIN_BURST: f64 = 10.0;
+use super::{Misfit, Part};
 
 impl Draft<'_> {
     pub fn add_balancer(&mut self) -> Result<(), Misfit> {
@@ -23,9 +16,8 @@ impl Draft<'_> {
             return Err(Misfit::Present);
         }
         let arrows = self.arrows_to(self.name);
-        let interval = self.hops(CHECK_HOPS).max(Micros(self.longest_timeout(&arrows).0 / CHECKS_PER_TIMEOUT));
-        let checks = [("health_check_interval", interval.to_value()), ("unhealthy_threshold", Value::Number(2.0))];
-        self.interpose(Part::Balancer, &arrows, &checks)?;
+        let config = part_defaults::balancer(self.design.hop(), self.longest_timeout(&arrows));
+        self.interpose(Part::Balancer, &arrows, &config)?;
         self.group_mut().count += 1;
         Ok(())
     }
@@ -42,10 +34,7 @@ impl Draft<'_> {
         // A hedged request takes a second token.
         let hedge = |arrow: &usize| duration(self.design.arrow_setting(self.caller(*arrow), self.name, "hedge"));
         let copies = if arrows.iter().any(|arrow| hedge(arrow) > Micros::ZERO) { 2.0 } else { 1.0 };
-        let limit = (HEADROOM * copies * self.demand().requests).ceil().max(1.0);
-        let burst = (BURST_SECONDS * limit).ceil().max(MIN_BURST);
-        // Unlike least connections, this policy avoids a node whose calls keep failing.
-        let config = [("limit", limit.to_value()), ("burst", burst.to_value()), ("choice", Value::text("nearest"))];
+        let config = part_defaults::limiter(copies * self.demand(&arrows).requests, self.longest_timeout(&arrows));
         self.interpose(Part::Limiter, &arrows, &config)
     }
 
@@ -62,9 +51,7 @@ impl Draft<'_> {
             return Err(Misfit::NoCaller);
         }
         self.check_movable(arrows)?;
-        let defaults =
-            [("choice", Value::text("least-connections")), (TIMEOUT, self.longest_timeout(arrows).to_value())];
-        let proxy = self.new_group(part.key(), &[&defaults, config].concat()).name.clone();
+        let proxy = self.new_group(part.key(), config).name.clone();
         for arrow in arrows {
             self.design.links[*arrow].between.1.clone_from(&proxy);
         }

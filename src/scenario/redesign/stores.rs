@@ -1,14 +1,17 @@
 //! The parts that take requests off a group: a cache for its reads, and a queue with workers for its writes.
 
+use std::rc::Rc;
+
 use crate::common::calls::RequestFilter;
+use crate::common::part_defaults;
 use crate::common::request_type::{READ, WRITE};
 use crate::model::CallRole::{Cache, Database, Service};
 use crate::model::Settings;
-use crate::scenario::LinkRule;
+use crate::scenario::{Document, Group, LinkRule, SimAction};
 use crate::sim::{Choice, Dist, FieldType, Micros, Value};
 
 use super::draft::{Draft, own_setting, settings};
-use super::{Misfit, TIMEOUT};
+use super::{Misfit, Part, Redesign, TIMEOUT};
 
 const REQUESTS: &str = "requests";
 const TYPES: &str = "types";
@@ -24,7 +27,6 @@ const COOLDOWN: u64 = 50;
 /// The workers can take this multiple of the present writes.
 const HEADROOM: f64 = 2.0;
 const MAX_WORKERS: u32 = 32;
-const QUEUE_COOLDOWN: Micros = Micros::secs(20);
 
 /// The requests that make a call.
 #[derive(Clone, Copy)]
@@ -78,6 +80,15 @@ fn selectors(arrow: &LinkRule) -> Settings {
     call
 }
 
+/// Upgrades a document of release 0.6 for an action that removes a queue. That release knew relays by their service time.
+pub(crate) fn mark_relays(document: &mut Rc<Document>, action: &SimAction) {
+    let Some((queue, Ok(Redesign::Remove(Part::Queue)))) = action.redesign() else { return };
+    let is_relay =
+        |group: &Group| group.service == Some(HANDLING) && document.calls().any(|call| call == (queue, &*group.name));
+    let Some((workers, _)) = document.indexed_groups().find(|(_, group)| is_relay(group)) else { return };
+    Rc::make_mut(document).groups[workers].relay = true;
+}
+
 impl Draft<'_> {
     /// Returns the arrows from services to the group that carry some of the wanted requests.
     fn service_arrows(&self, is_wanted: fn(Traffic) -> bool) -> Result<Vec<usize>, Misfit> {
@@ -101,9 +112,7 @@ impl Draft<'_> {
         if arrows.is_empty() {
             return Err(Misfit::Present);
         }
-        // Without shared loads, one failed query fails only its own request.
-        let cache =
-            self.new_group("cache", &[("ttl", Micros::secs(60).to_value()), ("protection", Value::text("none"))]);
+        let cache = self.new_group("cache", &part_defaults::cache());
         cache.cores = Some(16);
         cache.service = Some(HANDLING);
         let cache = cache.name.clone();
@@ -115,7 +124,7 @@ impl Draft<'_> {
             }
             let mut call = settings(&[
                 (TIMEOUT, self.hops(LOOKUP_TIMEOUT).to_value()),
-                ("breaker", Value::Number(3.0)),
+                ("breaker", part_defaults::LOOKUP_BREAKER.to_value()),
                 ("open", self.hops(COOLDOWN).to_value()),
             ]);
             let types = own_setting(&self.design.links[arrow], TYPES);
@@ -143,13 +152,13 @@ impl Draft<'_> {
 
     pub fn add_queue(&mut self) -> Result<(), Misfit> {
         let arrows = self.service_arrows(|traffic| traffic.writes)?;
-        if self.demand().writes == 0.0 {
+        if !self.has_writes() {
             return Err(Misfit::NoCaller);
         }
         if arrows.iter().any(|arrow| self.has_fallback(*arrow)) {
             return Err(Misfit::Entangled);
         }
-        let queue = self.add_workers(arrows[0]);
+        let queue = self.add_workers(arrows[0], self.demand(&arrows).writes);
         for arrow in arrows.into_iter().rev() {
             let mut call = selectors(&self.design.links[arrow]);
             call.insert(TIMEOUT.to_owned(), self.design.arrow_timeout(self.caller(arrow), self.name).to_value());
@@ -168,8 +177,8 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Adds a queue whose workers call the group as this arrow does. Returns the queue's name.
-    fn add_workers(&mut self, arrow: usize) -> String {
+    /// Adds a queue whose workers call the group as this arrow does, for so many writes a second. Returns the queue's name.
+    fn add_workers(&mut self, arrow: usize, writes: f64) -> String {
         let timeout = self.design.arrow_timeout(self.caller(arrow), self.name);
         // A job takes a round trip to the queue, and one to the group.
         let job_time = self.hops(4) + self.machine().service.median();
@@ -178,15 +187,16 @@ impl Draft<'_> {
         let writers = if self.role(self.name) == Database { 1 } else { self.group().count };
         let capacity =
             f64::from(writers * self.machine().cores) * 1e6 / self.machine().service.median().0.max(1) as f64;
-        let count = ((HEADROOM * self.demand().writes).min(capacity) * job_time.0 as f64 / 1e6).round() as u32;
+        let count = ((HEADROOM * writes).min(capacity) * job_time.0 as f64 / 1e6).round() as u32;
         let queue = self.new_group("queue", &[("visibility", Micros(2 * job_timeout.0).to_value())]);
         queue.cores = Some(16);
         let queue = queue.name.clone();
-        let settings =
-            [("poll", self.hops(POLL_INTERVAL)), ("patience", job_timeout), ("queue_cooldown", QUEUE_COOLDOWN)];
-        let workers = self.new_group("worker", &settings.map(|(name, time)| (name, time.to_value())));
+        let mut settings = part_defaults::relays();
+        settings.extend([("poll", self.hops(POLL_INTERVAL).to_value()), ("patience", job_timeout.to_value())]);
+        let workers = self.new_group("worker", &settings);
         workers.count = count.clamp(2, MAX_WORKERS);
         workers.service = Some(HANDLING);
+        workers.relay = true;
         let workers = workers.name.clone();
         let mut store = self.design.links[arrow].clone();
         store.between.0.clone_from(&workers);
@@ -203,7 +213,7 @@ impl Draft<'_> {
         let [delivery] = self.arrows_from(self.name)[..] else { return Err(Misfit::Entangled) };
         let workers = self.callee(delivery).to_owned();
         let [store] = self.arrows_from(&workers)[..] else { return Err(Misfit::Entangled) };
-        let only_forward = self.design.group(&workers).is_some_and(|group| group.service == Some(HANDLING));
+        let only_forward = self.design.group(&workers).is_some_and(|group| group.relay);
         if !only_forward || self.arrows_to(&workers).len() > 1 {
             return Err(Misfit::Entangled);
         }

@@ -79,10 +79,8 @@ impl Run {
             for node in drain.nodes.drain(..) {
                 self.command(&Command::Remove { node });
             }
-            let mut kept = Vec::from_iter(
-                self.structure().groups.iter().filter_map(|group| self.world.find_template(&group.name)),
-            );
-            kept.extend(needed.iter().filter_map(|id| self.world.group_index(*id)));
+            let mut kept = Vec::from_iter(self.groups().map(|(template, _)| template));
+            kept.extend(needed.iter().filter_map(|id| self.world.node(*id)).map(Node::template_id));
             self.world.prune_templates(&kept);
             if needed.is_empty() {
                 return;

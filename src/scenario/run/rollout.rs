@@ -8,7 +8,7 @@ use std::rc::Rc;
 use crate::model::{CallRole, Node, find_kind};
 use crate::scenario::redesign::Redesign;
 use crate::scenario::{Document, Group, Problem, SimAction};
-use crate::sim::{Command, CompactSort, NodeChange, RecordId, Rotation, Status, Time};
+use crate::sim::{Command, CompactSort, NodeChange, RecordId, Rotation, Status, TemplateId, Time};
 
 use super::Run;
 use super::drain::Drain;
@@ -189,18 +189,18 @@ impl Run {
     }
 
     /// A part on the requests' path is switched in once it runs. Workers can boot while their queue fills.
-    fn start_group(&mut self, template: u32, group: &Group) {
+    fn start_group(&mut self, template: TemplateId, group: &Group) {
         let boots = !CallRole::of(&group.kind).serves_requests();
-        self.world.place_next_in(template, self.world.templates()[template as usize].zones.first().copied());
+        self.world.place_next_in(template, self.world.template(template).zones.first().copied());
         for _ in 0..group.count {
-            self.world.place(template, None, boots, RecordId(0), &mut self.new_records);
+            self.world.place(template.raw(), None, boots, RecordId(0), &mut self.new_records);
         }
     }
 
-    fn update_group(&mut self, template: u32, old: &Group, group: &Group) {
-        let members = self.world.members(template as usize).to_vec();
+    fn update_group(&mut self, template: TemplateId, old: &Group, group: &Group) {
+        let members = self.world.members_of(template).to_vec();
         for (name, value) in group.config.iter().filter(|(name, value)| old.config.get(*name) != Some(value)) {
-            self.command(&Command::Preset { template, field: Rc::from(&**name), value: value.clone() });
+            self.command(&Command::Preset { template: template.raw(), field: Rc::from(&**name), value: value.clone() });
             for &node in &members {
                 self.command(&Command::Dial { node, field: Rc::from(&**name), value: value.clone() });
             }
@@ -215,9 +215,9 @@ impl Run {
     }
 
     /// Gives each zone the nodes that it would have at the start of a run.
-    fn resize_group(&mut self, template: u32, group: &Group, drain: &mut Drain) {
+    fn resize_group(&mut self, template: TemplateId, group: &Group, drain: &mut Drain) {
         self.world.assign_first_zone(template);
-        let zones = self.world.templates()[template as usize].zones.clone();
+        let zones = self.world.template(template).zones.clone();
         let zone_of = |seat: u32| zones.iter().copied().cycle().nth(seat as usize);
         let mut vacancies = Vec::from_iter((0..group.count).map(zone_of));
         let mut nodes = self.staying(&group.name);
@@ -231,7 +231,7 @@ impl Run {
         }
         for zone in vacancies {
             self.world.place_next_in(template, zone);
-            self.command(&Command::Add { template, name: None });
+            self.command(&Command::Add { template: template.raw(), name: None });
         }
         self.world.place_next_in(template, zone_of(group.count));
     }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::sim::{
-    Digest, Node, NodeId, Payload, RecordId, Recorder, Rotation, SortedMap, Template, Value, ZoneSet, Zones,
+    Digest, Node, NodeId, Payload, RecordId, Recorder, Rotation, SortedMap, Template, TemplateId, Value, ZoneSet, Zones,
 };
 
 use super::World;
@@ -13,17 +13,9 @@ impl<P: Payload> World<P> {
         self.is_rewired
     }
 
-    pub(crate) fn find_template(&self, name: &str) -> Option<u32> {
-        self.templates.iter().position(|template| *template.name == *name).map(|index| index as u32)
-    }
-
     /// Returns whether a template has never had a node.
-    pub(crate) fn is_unused(&self, template: u32) -> bool {
+    pub(crate) fn is_unused(&self, TemplateId(template): TemplateId) -> bool {
         self.placed_counts[template as usize] == 0
-    }
-
-    pub(crate) fn nodes_of(&self, template: u32) -> impl Iterator<Item = &Node<P>> {
-        self.members(template as usize).iter().filter_map(|id| self.node(*id))
     }
 
     /// Returns how many of its group's first machines a node's machine is worth.
@@ -38,7 +30,7 @@ impl<P: Payload> World<P> {
         updated: Vec<Template<P>>,
         zones: &Zones,
         recorder: &mut R,
-    ) -> Vec<u32> {
+    ) -> Vec<TemplateId> {
         let previous = self.templates.clone();
         let indices = Vec::from_iter(updated.iter().map(|template| self.slot_for(template)));
         let mut changed = Vec::new();
@@ -59,7 +51,7 @@ impl<P: Payload> World<P> {
                 template.succeed(old);
                 self.is_rewired |= !template.retired.is_empty();
                 if template.calls != old.calls || template.retired != old.retired {
-                    changed.push(index);
+                    changed.push(TemplateId(index));
                 }
             }
             self.history.word(Digest::of(&(template.name_hash, &template.calls)));
@@ -72,7 +64,7 @@ impl<P: Payload> World<P> {
     }
 
     fn slot_for(&mut self, template: &Template<P>) -> u32 {
-        if let Some(index) = self.find_template(&template.name) {
+        if let Some(TemplateId(index)) = self.find_template(&template.name) {
             return index;
         }
         Rc::make_mut(&mut self.templates).push(template.clone());
@@ -95,7 +87,7 @@ impl<P: Payload> World<P> {
         }
     }
 
-    pub(crate) fn announce_calls<R: Recorder<P>>(&mut self, template: u32, recorder: &mut R) {
+    pub(crate) fn announce_calls<R: Recorder<P>>(&mut self, TemplateId(template): TemplateId, recorder: &mut R) {
         for id in self.members[template as usize].clone().iter() {
             self.notify_of_change(*id, self.last_record(), recorder);
         }
@@ -114,11 +106,11 @@ impl<P: Payload> World<P> {
     }
 
     /// Drops the retired calls, and the links and calls of the templates that are not `kept`.
-    pub(crate) fn prune_templates(&mut self, kept: &[u32]) {
+    pub(crate) fn prune_templates(&mut self, kept: &[TemplateId]) {
         for (index, template) in (0..).zip(Rc::make_mut(&mut self.templates)) {
             let retired = std::mem::take(&mut template.retired);
             template.calls.retain(|(callee, _)| !retired.contains(callee));
-            if !kept.contains(&index) {
+            if !kept.contains(&TemplateId(index)) {
                 template.calls.clear();
                 template.links.clear();
             }
@@ -133,7 +125,7 @@ impl<P: Payload> World<P> {
     }
 
     /// Puts a group's nodes that have no zone into its first one. Their links keep their delays.
-    pub(crate) fn assign_first_zone(&mut self, template: u32) {
+    pub(crate) fn assign_first_zone(&mut self, TemplateId(template): TemplateId) {
         let first = self.templates[template as usize].zones.first().copied();
         for id in self.members[template as usize].clone().iter() {
             let Some(node) = self.node_mut(*id).filter(|node| node.zone.is_none()) else { continue };
@@ -143,7 +135,7 @@ impl<P: Payload> World<P> {
     }
 
     /// Makes a group's next node start in this one of its zones.
-    pub(crate) fn place_next_in(&mut self, template: u32, zone: Option<u16>) {
+    pub(crate) fn place_next_in(&mut self, TemplateId(template): TemplateId, zone: Option<u16>) {
         let mut others = ZoneSet::default();
         for own in &self.templates[template as usize].zones {
             others.set(*own, Some(*own) != zone);

@@ -10,6 +10,7 @@ const PARTITIONED_LOG: Preset = Preset {
     name: "log",
     keywords: "kafka kinesis redpanda pulsar topic event stream partitions",
     fields: "{}",
+    defaults: Vec::new,
     settings: &[("config.partitions", "Partitions"), ("config.session_timeout", "Session timeout")],
     conditions: &[],
 };

@@ -37,6 +37,8 @@ crate::config! {
         later:
         /// How long to avoid a queue that did not answer a poll, if there is another. 0 means that it is not avoided.
         queue_cooldown: Micros = Micros::ZERO, in 0, 3600;
+        /// The time to wait for a queue before polling another, if there is one. With 0, `timeout` applies.
+        poll_timeout: Micros = Micros::ZERO, in 0, 3600;
     }
 }
 
@@ -133,15 +135,19 @@ impl Consumer {
             self.polled.0.clear();
         }
         queues.retain(|queue| !self.polled.0.contains(queue));
+        let mut timeout = cx.config().patience;
         if !queues.is_empty() && !cx.has_work() && !cx.is_withdrawn() {
+            if has_several && cx.config().poll_timeout > Micros::ZERO {
+                timeout = timeout.min(cx.config().poll_timeout);
+            }
             let index = if has_arrows || has_several { cx.rng().below(queues.len() as u64) as usize } else { 0 };
             self.polled.0.extend(has_several.then_some(queues[index]));
             cx.send(queues[index], QueueMessage::Receive.into());
             if cx.config().queue_cooldown > Micros::ZERO {
-                self.silent.0.insert(queues[index], cx.now() + cx.config().patience + cx.config().queue_cooldown);
+                self.silent.0.insert(queues[index], cx.now() + timeout + cx.config().queue_cooldown);
             }
         }
-        cx.set(Timer::Poll, cx.config().patience);
+        cx.set(Timer::Poll, timeout);
     }
 
     /// Tries another queue, or pauses if all are empty.

@@ -1,6 +1,10 @@
 //! The system's health: the jobs that wait and that finish.
 
+use crate::common::fixes::more_replicas;
+use crate::common::part_defaults;
 use crate::model::state::{Census, Health, Indicator, Scale, Scope, Signal};
+use crate::model::{Fix, Suspect};
+use crate::sim::Micros;
 
 use super::Queue;
 
@@ -11,9 +15,20 @@ pub(super) const HEALTH: Health = Health {
         Indicator::new("queue", "dead letters per second", Signal::Errors(&["dead letters"])),
     ],
     margin,
-    fixes: crate::common::fixes::more_replicas,
+    fixes,
     ..Health::NONE
 };
+
+fn fixes(group: &Suspect) -> Vec<Fix> {
+    let mut fixes = more_replicas(group);
+    if group.kind == "consumer" && group.duration("queue_cooldown") == Micros::ZERO {
+        let name = &group.name;
+        let why = tr!("{name} keeps polling a broker that does not answer.");
+        let fix = Fix::new("queue-cooldown", tr!("A queue cooldown on {name}"), why);
+        fixes.push(Fix { settings: part_defaults::workers(), ..fix });
+    }
+    fixes
+}
 
 fn backlog(scope: &Scope) -> f64 {
     scope

@@ -1,5 +1,6 @@
 //! The system's entries in the editor's palette.
 
+use crate::common::part_defaults;
 use crate::model::preset::Preset;
 
 pub(super) const PRESETS: &[(usize, Preset)] = &[(6, QUEUE), (8, WORKER)];
@@ -10,6 +11,7 @@ const QUEUE: Preset = Preset {
     name: "queue",
     keywords: "message job task broker sqs rabbitmq pubsub",
     fields: "{}",
+    defaults: Vec::new,
     settings: &[
         ("config.capacity", "Capacity"),
         ("config.visibility", "Visibility timeout"),
@@ -26,6 +28,7 @@ const WORKER: Preset = Preset {
     name: "worker",
     keywords: "workers consumer background job sidekiq celery",
     fields: r#"{"count":2,"service":{"exponential":{"mean":"50ms"}},"config":{"poll":"100ms"}}"#,
+    defaults: part_defaults::workers,
     settings: &[
         ("service", "Mean job time"),
         ("config.poll", "Poll interval"),

@@ -1,6 +1,8 @@
 //! The system's entries in the editor's palette.
 
+use crate::common::part_defaults;
 use crate::model::preset::Preset;
+use crate::sim::Micros;
 
 pub(super) const PRESETS: &[(usize, Preset)] = &[(10, AUTOSCALER)];
 
@@ -9,7 +11,9 @@ const AUTOSCALER: Preset = Preset {
     title: "Autoscaler",
     name: "autoscaler",
     keywords: "autoscaling scale scaling hpa kubernetes k8s keda horizontal pod",
-    fields: r#"{"config":{"metric":"utilization","most":10,"every":"5s","stabilization":"30s"}}"#,
+    fields: r#"{"config":{"metric":"utilization"}}"#,
+    // For the replicas of a new service, and the default duration of a scenario.
+    defaults: || part_defaults::autoscaler(2, Micros::secs(60)),
     settings: &[
         ("config.metric", "Scale on"),
         ("config.target", "Target requests in flight"),

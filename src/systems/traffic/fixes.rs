@@ -2,6 +2,7 @@
 
 use crate::common::balancing::BalancingPolicy;
 use crate::common::fixes::{more_replicas, of_caller};
+use crate::common::part_defaults;
 use crate::model::{CallRole, Fix, Suspect};
 use crate::sim::{FieldType, Micros};
 
@@ -35,7 +36,7 @@ fn of_proxy(proxy: &Suspect) -> Vec<Fix> {
     if proxy.duration("health_check_interval") == Micros::ZERO {
         let why = tr!("{name} learns of a dead server only by losing requests to it.");
         let fix = Fix::new("health-checks", tr!("Health checks on {name}"), why);
-        fixes.push(fix.duration("health_check_interval", proxy.limit).number("unhealthy_threshold", 2.0));
+        fixes.push(Fix { settings: part_defaults::health_checks(proxy.hop, proxy.duration("timeout")), ..fix });
     }
     let least_connections = BalancingPolicy::LeastConnections.to_value().to_string();
     if !proxy.is("choice", &least_connections) {

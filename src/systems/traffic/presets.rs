@@ -1,6 +1,8 @@
 //! The system's entries in the editor's palette.
 
+use crate::common::part_defaults;
 use crate::model::preset::{COHERENCY, POLICY, Preset, QUEUE_SIZE, RETRIES, SERVICE_TIME, TIMEOUT};
+use crate::sim::Micros;
 
 pub(super) const PRESETS: &[(usize, Preset)] = &[
     (0, CLIENTS),
@@ -12,12 +14,17 @@ pub(super) const PRESETS: &[(usize, Preset)] = &[
     (9, EXTERNAL_API),
 ];
 
+/// The settings of [`CLIENTS`], to which the proxies are sized.
+const CLIENT_RATE: f64 = 100.0;
+const CLIENT_TIMEOUT: Micros = Micros::secs(2);
+
 const CLIENTS: Preset = Preset {
     kind: "generator",
     title: "Clients",
     name: "clients",
     keywords: "users traffic load generator browser mobile producer steady ramp spike",
     fields: r#"{"config":{"rate":100,"keys":1000,"about":"popular","write_fraction":0.1,"timeout":"2s"}}"#,
+    defaults: Vec::new,
     settings: &[
         ("config.rate", "Requests per second"),
         ("config.shape", "Traffic shape"),
@@ -39,7 +46,8 @@ const LOAD_BALANCER: Preset = Preset {
     title: "Load balancer",
     name: "balancer",
     keywords: "lb nginx haproxy envoy elb alb reverse proxy api gateway ingress router outlier ejection panic threshold nearest geo",
-    fields: r#"{"config":{"choice":"least-connections","timeout":"2s"}}"#,
+    fields: "{}",
+    defaults: || part_defaults::balancer(part_defaults::MIN_HOP, CLIENT_TIMEOUT),
     settings: &[
         POLICY,
         TIMEOUT,
@@ -58,7 +66,8 @@ const RATE_LIMITER: Preset = Preset {
     title: "Rate limiter",
     name: "limiter",
     keywords: "throttle token bucket quota admission control api gateway",
-    fields: r#"{"config":{"limit":150,"burst":30,"choice":"least-connections","timeout":"2s"}}"#,
+    fields: "{}",
+    defaults: || part_defaults::limiter(CLIENT_RATE, CLIENT_TIMEOUT),
     settings: &[("config.limit", "Requests per second"), ("config.burst", "Burst"), POLICY, TIMEOUT, RETRIES],
     conditions: &[],
 };
@@ -69,6 +78,7 @@ const SERVICE: Preset = Preset {
     name: "api",
     keywords: "api web app application server backend microservice thread pool",
     fields: r#"{"count":2,"cores":16,"service":{"exponential":{"mean":"5ms"}},"inbox":100}"#,
+    defaults: Vec::new,
     settings: &[
         ("cores", "Threads"),
         SERVICE_TIME,
@@ -85,7 +95,8 @@ const CACHE: Preset = Preset {
     title: "Cache",
     name: "cache",
     keywords: "redis memcached valkey cdn varnish lru",
-    fields: r#"{"cores":4,"service":{"exponential":{"mean":"1ms"}},"config":{"ttl":"60s","size":200,"timeout":"1s"}}"#,
+    fields: r#"{"cores":4,"service":{"exponential":{"mean":"1ms"}},"config":{"size":200,"timeout":"1s"}}"#,
+    defaults: part_defaults::cache,
     settings: &[
         ("config.ttl", "Time to live"),
         ("config.size", "Entries"),
@@ -104,6 +115,7 @@ const SQL_DATABASE: Preset = Preset {
     keywords: "db postgres postgresql mysql mariadb rds aurora connection pool primary read replica failover storage \
                hikaricp replication lag stale majority quorum split brain",
     fields: r#"{"cores":10,"service":{"exponential":{"mean":"20ms"}},"inbox":200,"config":{"replication":"asynchronous"}}"#,
+    defaults: Vec::new,
     settings: &[
         ("cores", "Concurrent queries"),
         ("config.max_connections", "Connection limit"),
@@ -124,6 +136,7 @@ const EXTERNAL_API: Preset = Preset {
     name: "external",
     keywords: "third party payment provider stripe saas vendor http s3 object store blob bucket",
     fields: r#"{"cores":100,"service":{"exponential":{"mean":"80ms"}},"inbox":100}"#,
+    defaults: Vec::new,
     settings: &[
         ("service", "Mean latency"),
         ("config.fails", "Error rate"),

@@ -10,6 +10,7 @@ mod everyday_faults;
 mod film;
 mod filmstrip;
 mod findings;
+mod grown;
 mod hunt;
 mod impact;
 mod inputs;

@@ -6,6 +6,7 @@ mod editor;
 mod experiments;
 mod lessons;
 mod limits;
+mod part_defaults;
 mod registry;
 mod revisions;
 mod tasks;

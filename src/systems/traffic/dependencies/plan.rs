@@ -67,9 +67,12 @@ impl Dependencies {
 
     /// Reads the arrows again. Calls in progress continue.
     pub fn rewire<C: Caller>(&mut self, cx: &mut Context<C>, choosing: &BalancingConfig, calling: &RpcConfig) {
-        let known = self.entries.len();
+        let pools = |own: &Dependencies| {
+            Vec::from_iter(own.entries.iter().map(|entry| entry.kind == DependencyKind::PooledDatabase))
+        };
+        let known = pools(self);
         self.adopt(read_arrows(cx, choosing, calling));
-        if self.entries.len() > known {
+        if pools(self) != known {
             self.connect(cx);
         }
     }

@@ -48,7 +48,7 @@ fn hidden_groups_leave_no_trace() {
 fn the_room_of_hidden_and_stacked_groups_does_not_depend_on_their_size() {
     for_each_layout(|canvas, case| {
         let mut document = builtin("chat").expect("a built-in scenario");
-        document.groups[canvas.template("clients") as usize].count = 20;
+        document.groups.iter_mut().find(|group| group.name == "clients").expect("the chat has clients").count = 20;
         let mut larger = Canvas::of(document);
         larger.viewport.arrange(canvas.viewport.layout_kind(), &larger.timeline.run().world);
         larger.resize((canvas.viewport.view().width, canvas.viewport.view().height));
