@@ -8,7 +8,7 @@ use faultline::player::{
 use faultline::scenario::{Run, SimAction};
 use faultline::scene::DisplayList;
 use faultline::sim::Micros;
-use faultline::timeline::{Moment, Timeline};
+use faultline::timeline::{Moment, TimedAction, Timeline};
 use faultline::views::ViewKind;
 
 use crate::offers::targets;
@@ -34,7 +34,7 @@ pub enum Failure {
 
 pub fn check(player: &mut Player) -> Result<(), Failure> {
     render(player);
-    check_counts(player.timeline().run())?;
+    check_counts(player.timeline())?;
     check_link(player)?;
     check_health(player.timeline())
 }
@@ -67,10 +67,15 @@ fn count(run: &Run, metric: &str) -> u64 {
 }
 
 /// Every request is answered, has failed or waits. In an architecture, the clients' own metrics must agree.
-fn check_counts(run: &Run) -> Result<(), Failure> {
+fn check_counts(timeline: &Timeline) -> Result<(), Failure> {
+    let run = timeline.run();
+    // The client of another system has other metrics.
+    let is_foreign = |timed: &TimedAction| matches!(&timed.act, SimAction::Add { what, .. } if run.document().groups.iter().all(|group| group.name != *what));
     let counts = run.request_counts();
     let measured = ["arrivals", "sojourn"].map(|metric| count(run, metric));
-    let agrees = !run.document().has_calls() || measured == [counts.started, counts.answered];
+    let agrees = !run.document().has_calls()
+        || timeline.actions().iter().any(is_foreign)
+        || measured == [counts.started, counts.answered];
     if agrees && counts.started == counts.answered + counts.failed + counts.waiting {
         return Ok(());
     }

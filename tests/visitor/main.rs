@@ -24,7 +24,7 @@ use visit::Visit;
 
 #[expect(clippy::disallowed_methods, reason = "the variable selects what is tested, not how a run behaves")]
 fn seeds() -> Range<u64> {
-    let Ok(range) = std::env::var("VISITS") else { return 0..length::quick_or_long(15, 500) };
+    let Ok(range) = std::env::var("VISITS") else { return 0..length::quick_or_long(10, 300) };
     let (from, to) = range.split_once("..").expect("VISITS is a range, such as 100..200");
     from.parse().unwrap()..to.parse().unwrap()
 }

@@ -6,6 +6,7 @@ use faultline::player::{
     answer, branch_rows, current_goal, direct_actions, guide, guide_parameters, guide_tools, main_slider, menu,
     palette, parameters, part_offers, playground_actions,
 };
+use faultline::scenario::SimAction;
 use faultline::scene::Target;
 use faultline::sim::{RngStream, Time};
 use faultline::views::ViewKind;
@@ -39,14 +40,18 @@ impl Feature {
         for (weight, features) in [
             (5, &[Part, Remedy, Edit][..]),
             (3, &[Fault, Guide]),
-            (2, &[Mode, Seek]),
-            (1, &[Setting, Undo, Compare, Inspect, Share]),
+            (2, &[Mode, Seek, Undo]),
+            (1, &[Setting, Inspect, Share]),
         ] {
             for feature in features {
-                if rng.below(4) > 0 {
+                if rng.below(3) > 0 {
                     mix.extend(vec![*feature; weight]);
                 }
             }
+        }
+        // A comparison costs as much as many other steps.
+        if rng.below(4) == 0 {
+            mix.push(Compare);
         }
         mix
     }
@@ -160,6 +165,10 @@ fn offer_faults(player: &Player, offers: &mut Offers) {
     }
 }
 
+fn is_addition_or_removal(action: &Action) -> bool {
+    matches!(action, Action::Act(SimAction::Set { field, .. }) if field == "add" || field == "remove")
+}
+
 fn offer_parts(player: &Player, offers: &mut Offers) {
     if has_tools(player) {
         let entries = palette(player.timeline().document()).into_iter().map(|(entry, _)| entry);
@@ -170,8 +179,7 @@ fn offer_parts(player: &Player, offers: &mut Offers) {
     }
     for (name, target) in targets(player) {
         for part in part_offers(player, target) {
-            // Each end of an arrow repeats its adjustments, which would crowd out the parts.
-            if matches!(target, Target::Node(_)) || !part.purpose.is_empty() {
+            if is_addition_or_removal(&part.action) {
                 offers.add(format!("{name}: {}", part.label), part.action);
             }
         }
@@ -187,6 +195,13 @@ fn offer_settings(player: &Player, offers: &mut Offers) {
     }
     if has_tools(player) {
         return offers.add_parameters(parameters(player));
+    }
+    for (name, target) in
+        targets(player).into_iter().filter(|(_, target)| player.is_in_play() && matches!(target, Target::Link(..)))
+    {
+        for change in part_offers(player, target).into_iter().filter(|offer| !is_addition_or_removal(&offer.action)) {
+            offers.add(format!("{name}: {}", change.label), change.action);
+        }
     }
     if let Some(model) = main_slider(player) {
         offers.add_slider(&model.title, &model.slider, |notch| model.action(notch));

@@ -9,7 +9,7 @@ use faultline::sim::RngStream;
 
 use crate::visit::pick;
 
-const FLOWCHARTS: [&str; 6] = [
+pub const FLOWCHARTS: [&str; 6] = [
     "flowchart LR; users((Users)) --> api[API] --> db[(Database)]",
     "flowchart LR; users((Users)) --> front[Front service] --> back[Back service]",
     "flowchart LR; users((Users)) --> lb[Load balancer] --> web[Web x2] --> db[(Postgres x2)]; web --> redis[(Redis)]",

@@ -11,7 +11,9 @@ use crate::invariants::{Failure, check};
 use crate::offers::{Effect, Feature, offers};
 use crate::start::Start;
 
-const STEPS: usize = 16;
+const STEPS: usize = 24;
+/// A visit ends early after this much background work, because each step in a large comparison takes many seconds.
+const FRAMES_PER_VISIT: usize = 400;
 const FRAME_SECONDS: f64 = 0.1;
 /// Far more than any seek, answer, search for remedies or comparison needs.
 const MAX_BACKGROUND_FRAMES: usize = 50_000;
@@ -38,7 +40,8 @@ impl Visit {
         let result = catch_panic(|| {
             let mut player = visit.start.open();
             take(&mut player, Effect::Watch(1))?;
-            while visit.steps.len() < STEPS {
+            let mut frames = 0;
+            while visit.steps.len() < STEPS && frames < FRAMES_PER_VISIT {
                 let feature = pick(interests.clone(), &mut rng);
                 let offered = offers(&player, feature);
                 if offered.is_empty() {
@@ -46,7 +49,7 @@ impl Visit {
                 }
                 let offer = pick(offered, &mut rng);
                 visit.steps.push((feature, offer.label));
-                take(&mut player, offer.effect)?;
+                frames += take(&mut player, offer.effect)?;
             }
             Ok(())
         });
@@ -116,7 +119,8 @@ fn catch_panic<T>(visit: impl FnOnce() -> Result<T, Failure>) -> Result<T, Failu
         .unwrap_or_else(|panic| Err(Failure::Panic(panic.downcast_ref::<String>().cloned().unwrap_or_default())))
 }
 
-fn take(player: &mut Player, effect: Effect) -> Result<(), Failure> {
+/// Returns the number of frames of background work.
+fn take(player: &mut Player, effect: Effect) -> Result<usize, Failure> {
     match effect {
         Effect::Dispatch(actions) => {
             for action in actions {
@@ -131,18 +135,19 @@ fn take(player: &mut Player, effect: Effect) -> Result<(), Failure> {
         }
         Effect::Export(export) => export.make(player)?,
     }
-    finish_background_work(player)?;
-    check(player)
+    let frames = finish_background_work(player)?;
+    check(player)?;
+    Ok(frames)
 }
 
-fn finish_background_work(player: &mut Player) -> Result<(), Failure> {
-    for _ in 0..MAX_BACKGROUND_FRAMES {
+fn finish_background_work(player: &mut Player) -> Result<usize, Failure> {
+    for frames in 0..MAX_BACKGROUND_FRAMES {
         // A lesson or a followed request can resume playback by itself.
         if player.playing() {
             player.dispatch(Action::Pause);
         }
         if !player.frame(FRAME_SECONDS) {
-            return Ok(());
+            return Ok(frames);
         }
     }
     Err(Failure::NeverIdle)
