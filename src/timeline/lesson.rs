@@ -163,6 +163,8 @@ pub(crate) struct ScriptRunner {
     is_solution: bool,
     /// When the next action is due, for a branch and its number of actions.
     due: Option<((BranchId, usize), Option<Time>)>,
+    /// The cursor of the timeline that was copied. A seek can pass a due action, which then cannot happen any earlier.
+    not_before: Time,
 }
 
 impl ScriptRunner {
@@ -182,7 +184,11 @@ impl ScriptRunner {
     /// from when the button was pressed.
     pub fn for_copy(&self, source: &Timeline) -> ScriptRunner {
         let due = self.due.filter(|(version, _)| *version == (source.branch().id, source.actions().len()));
-        ScriptRunner { due: due.map(|((_, count), due)| ((BranchId(0), count), due)), ..*self }
+        ScriptRunner {
+            due: due.map(|((_, count), due)| ((BranchId(0), count), due)),
+            not_before: source.now(),
+            ..*self
+        }
     }
 
     /// Returns whether the button has been pressed, but the first action is still to come.
@@ -210,7 +216,7 @@ impl ScriptRunner {
             let limit = timeline.now() + timeline.step_of_lesson()?.limit(timeline.document());
             self.due = Some((version, timeline.due_time(entry, previous, limit)));
         }
-        self.due?.1
+        Some(self.due?.1?.max(self.not_before))
     }
 
     /// Returns the action to perform now, if there is one. Call it again after performing it.

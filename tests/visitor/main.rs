@@ -31,6 +31,7 @@ fn seeds() -> Range<u64> {
 
 fn fails(seed: u64) -> bool {
     let (visit, Err(failure)) = Visit::random(seed) else { return false };
+    println!("Shrinking the visit with seed {seed}: {failure:?}");
     let (shortest, failure) = visit.shrink(failure);
     println!("The visit with seed {seed} fails: {failure:?}\n{shortest}");
     true

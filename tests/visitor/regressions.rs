@@ -1,7 +1,7 @@
 //! Short visits to the places where features meet.
 
 use faultline::editor::templates;
-use faultline::player::{Player, answer};
+use faultline::player::{Player, StepPhase, answer};
 
 use crate::offers::Feature::{self, *};
 use crate::start::FLOWCHARTS;
@@ -64,4 +64,12 @@ fn a_balancer_can_move_to_the_caller_of_its_group() {
         ["back-service-1: Balancer and another server", "front-service-1: Balancer and another server"];
     let steps = [(Part, at_back), wait, (Part, "balancer-1: Remove this part"), wait, (Part, at_front), wait, wait];
     assert_eq!(replay(Import(1), &steps).timeline().run().request_counts().failed, 0);
+}
+
+#[test]
+fn a_seek_past_a_scripted_action_leaves_a_paused_lesson_idle() {
+    for seek in ["1 s ahead", "6 s ahead"] {
+        let player = replay(Lesson("quorum", 3), &[(Guide, "Act"), (Seek, seek), (Watch, "12 s"), (Watch, "12 s")]);
+        assert_eq!(player.step_phase(), StepPhase::Finished, "{seek}");
+    }
 }

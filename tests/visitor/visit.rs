@@ -15,8 +15,8 @@ const STEPS: usize = 24;
 /// A visit ends early after this much background work, because each step in a large comparison takes many seconds.
 const FRAMES_PER_VISIT: usize = 400;
 const FRAME_SECONDS: f64 = 0.1;
-/// Far more than any seek, answer, search for remedies or comparison needs.
-const MAX_BACKGROUND_FRAMES: usize = 50_000;
+/// More than any seek, answer, search for remedies or comparison needs.
+const MAX_BACKGROUND_FRAMES: usize = 10_000;
 
 /// A control, by its label, so that a step keeps its meaning when earlier ones are left out.
 pub type Step = (Feature, String);
