@@ -1,4 +1,4 @@
-//! Where a visit begins.
+//! Opens the lesson, playground or design with which a visit begins.
 
 use std::rc::Rc;
 
