@@ -117,7 +117,11 @@ impl Sink for RecordRouter<'_> {
 /// Inserts an action right after the last one that changes the design, when all parts exist.
 pub(crate) fn insert_after_parts(actions: &mut Vec<TimedAction>, act: SimAction) {
     let Some(last) = actions.iter().rposition(|timed| timed.act.redesign().is_some()) else { return };
-    actions.insert(last + 1, TimedAction { at: actions[last].at, act });
+    let at = actions[last].at;
+    // It must follow the settings that were inserted before it, because the last value holds.
+    let is_setting = |timed: &&TimedAction| timed.at == at && matches!(timed.act, SimAction::Set { .. });
+    let settings = actions[last..].iter().take_while(is_setting).count();
+    actions.insert(last + settings, TimedAction { at, act });
 }
 
 impl Timeline {

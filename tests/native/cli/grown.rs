@@ -58,3 +58,12 @@ fn workers_keep_up_while_one_of_three_brokers_is_dead() {
     assert!(!row("only rabbitmq-1").contains("pile up"), "{}", result.stdout);
     assert!(row("image-worker").contains("pile up"), "{}", result.stdout);
 }
+
+#[test]
+fn set_b_overrides_set_on_an_added_group() {
+    let link = "1~grow.set~server~add~balancer~1s.at~4s.end";
+    let settings = ["--set", "balancer.timeout=1ms", "--set-b", "balancer.timeout=1s"];
+    let result = faultline(&[&["compare", link, "--json", "--seeds", "1"][..], &settings].concat()).json();
+    assert!(failed(&result["findings"]["a"]) > 0);
+    assert_eq!(failed(&result["findings"]["b"]), 0);
+}
