@@ -8,6 +8,7 @@
 // English text is listed, with what it is in that language. A line a text, as an entry of static/lang.
 
 import { readdirSync, readFileSync } from "node:fs";
+import { useTool } from "../tests/browser/frame.mjs";
 import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";
 import { STATES } from "../tests/browser/states.mjs";
 import { english, listen } from "../tests/browser/untold.mjs";
@@ -43,7 +44,7 @@ async function builds(page) {
     const fold = part(name).locator(".fold-head");
     if ((await fold.getAttribute("aria-expanded")) !== "true") await fold.click();
   };
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   await editor.locator(".cards button").nth(-2).click(); // an empty stage
   await editor.locator("input[type=search]").waitFor();
   const kinds = await editor.locator("[data-kind]").evaluateAll((cards) => [...new Set(cards.map((card) => card.dataset.kind))]);

@@ -9,8 +9,15 @@ use super::{
     MAX_WORD_CHARS, Payload, RANGES, STATE_VIEW, VIEWS, excerpt,
 };
 
-const UNDOCKED_VIEWS: [&str; 6] =
-    [super::PLAYGROUND_VIEW, STATE_VIEW, LESSON_VIEW, GUIDED_VIEW, super::FOLLOW_VIEW, super::PLAY_VIEW];
+const UNDOCKED_VIEWS: [&str; 7] = [
+    super::PLAYGROUND_VIEW,
+    STATE_VIEW,
+    LESSON_VIEW,
+    GUIDED_VIEW,
+    super::FOLLOW_VIEW,
+    super::PLAY_VIEW,
+    super::TOOLS_VIEW,
+];
 
 pub(super) fn check_document(document: &Document, name: &str) -> Result<(), LinkError> {
     let problems = document.problems();

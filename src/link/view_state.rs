@@ -24,6 +24,8 @@ pub(crate) const PLAY_VIEW: &str = "play";
 pub(crate) const PLAYGROUND_VIEW: &str = "playground";
 /// The name in links that follows the request of the selected message.
 pub(crate) const FOLLOW_VIEW: &str = "follow";
+/// The drawer of tools is open.
+pub(crate) const TOOLS_VIEW: &str = "tools";
 /// The time ranges of the charts, by their names in links. The first is the default.
 pub const RANGES: [&str; 3] = ["20s", "2min", "all"];
 
@@ -154,7 +156,6 @@ impl Default for ViewState {
 
 impl ViewState {
     /// Returns whether the link opens Play.
-    #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn is_play(&self) -> bool {
         self.views.iter().any(|view| view == PLAY_VIEW || view == PLAYGROUND_VIEW)
     }

@@ -94,8 +94,6 @@ pub use play::direct_actions::{AddButton, add_buttons, direct_actions};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use play::direct_actions::{follow_at, restart_buttons};
 pub use play::goals::{GoalModel, current_goal};
-#[cfg(target_arch = "wasm32")]
-pub(crate) use play::health::alarm;
 pub use play::health::{FigureModel, HealthModel, health};
 pub use play::own_actions::playground_actions;
 #[cfg(target_arch = "wasm32")]

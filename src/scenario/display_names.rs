@@ -5,6 +5,8 @@ use crate::sim::{DisplayName, DisplayNames, SettingTitle};
 use super::schema::Reader;
 use super::{Document, Group, LessonStep, ProblemKind};
 
+pub(crate) const MAX_DISPLAY_NAME_CHARS: usize = 40;
+
 impl Document {
     pub(super) fn display_names(&self) -> DisplayNames {
         let settings = self.dials.iter().map(|parameter| SettingTitle {
@@ -86,7 +88,10 @@ impl Document {
         let has_name = |other: &&Group| {
             other.name == *name || other.node_prefix() == name || other.display_name.as_ref() == Some(name)
         };
-        if same_prefix.iter().any(|other| other.display_name != group.display_name) {
+        if name.trim().is_empty() || name.contains(['\n', '\t']) || name.chars().count() > MAX_DISPLAY_NAME_CHARS {
+            let message = tr!("expected one line of up to {MAX_DISPLAY_NAME_CHARS} characters");
+            reader.report_in(ProblemKind::InvalidName, "display_name", &message);
+        } else if same_prefix.iter().any(|other| other.display_name != group.display_name) {
             reader.report_in(
                 ProblemKind::Conflict,
                 "display_name",

@@ -200,10 +200,10 @@ schema! {
         pub kind: String,
         /// The prefix of node names, which end in a hyphen and a number. Defaults to the group's name.
         pub prefix: Option<String> [silent],
-        /// What readers see in place of the prefix. A group of one node is shown without the number. Links and JSON output keep
-        /// the prefix, and input accepts both.
+        /// What readers see in place of the prefix, such as "Chat server". A group of one node is shown without the number. Links and
+        /// JSON output keep the prefix, and input accepts both.
         pub display_name: Option<String> [silent],
-        /// The group's caption on the canvas. Defaults to the group's name.
+        /// The group's caption where it is drawn as one shape. Defaults to the group's name.
         pub title: Option<String> [silent],
         /// The initial number of nodes.
         pub count: u32 = 1,

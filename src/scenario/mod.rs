@@ -67,7 +67,7 @@ pub use builtin::{
 };
 pub(crate) use builtin::{GROW_SCENARIO, all_builtins, builtin_revision, exercises, gallery_order};
 #[cfg(target_arch = "wasm32")]
-pub(crate) use builtin::{gallery_categories, is_download, set_downloads};
+pub(crate) use builtin::{is_download, set_downloads};
 pub(crate) use charts::DEFAULT_CHARTS;
 pub use checker::MAX_PENDING_DEADLINES;
 pub use code::{Code, Exercise, Nemesis, NemesisFault};
@@ -75,6 +75,7 @@ pub use commands::profile_between;
 pub use condition::{
     Condition, ConditionWatcher, EvalContext, MAX_CONDITION_DEPTH, POLL_INTERVAL, RunPosition, STATES,
 };
+pub(crate) use display_names::MAX_DISPLAY_NAME_CHARS;
 pub(crate) use document::is_member_name;
 pub use document::{
     ChartLineSpec, ChartSpec, DemoAction, Document, Group, Layout, Lesson, LessonStep, LinkRule, Load, LoadStep,

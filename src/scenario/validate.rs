@@ -172,7 +172,7 @@ impl Document {
             check_name("prefix", prefix, reader);
         }
         if let Some(name) = &group.display_name {
-            check_name("display_name", name, reader);
+            check_text("display_name", name, reader);
             self.check_display_name(group, reader);
         }
         check_text("title", group.title.as_deref().unwrap_or_default(), reader);

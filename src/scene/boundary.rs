@@ -5,9 +5,9 @@ use crate::model::state::{Partition, point_on_circle};
 use crate::sim::{CompactSort, NodeId};
 
 use super::context::Scene;
-use super::geometry::{Point, bounding_box};
-use super::glyph::Sprite;
 use super::ground::DrawnLink;
+use super::nodes::glyph::Sprite;
+use super::output::geometry::{Point, bounding_box};
 
 /// A straight boundary keeps at least this many pixels from the center of every node, at the usual scale.
 const CLEARANCE: f32 = 27.0;

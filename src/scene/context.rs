@@ -4,14 +4,14 @@ use crate::model::state::{Badge, badge_of, name_suffix};
 use crate::model::{Family, Glyph, Node, World};
 use crate::sim::{NodeId, SortedMap, Status};
 
-use super::collapsed::CollapsedGroups;
-use super::fit::glyph_scale;
-use super::geometry::{BoundingBox, Path, Point, length};
-use super::glyph::{Sprite, draw_card, edge_distance, glyph_for_kind, half_size, radius};
-use super::layer::{Layer, Pen};
 use super::layout::Layout;
-use super::narration::Narration;
-use super::stack::Stack;
+use super::layout::fit::glyph_scale;
+use super::nodes::collapsed::CollapsedGroups;
+use super::nodes::glyph::{Sprite, draw_card, edge_distance, glyph_for_kind, half_size, radius};
+use super::nodes::stack::Stack;
+use super::output::geometry::{BoundingBox, Path, Point, length};
+use super::output::layer::{Layer, Pen};
+use super::traffic::narration::Narration;
 use super::view::View;
 
 /// Names, timers and queues are drawn for up to this many visible nodes.
@@ -40,8 +40,9 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
         }
         let (glyph, family) = glyphs.get(node.template as usize).copied().unwrap_or((Glyph::Worker, Family::Work));
         let at = layout.position(next).filter(|_| view.draws(node.template));
-        let card = layout.card_half_size(node.template);
-        let is_phone = layout.card_groups().phones.contains(&node.template);
+        let body = layout.body(node.template);
+        let card = body.zip(layout.body_scale(view)).map(|(body, scale)| Point::default().mix(body.half_size, scale));
+        let is_phone = body.is_some_and(|body| body.form == super::layout::Form::Phone);
         sprites.push(at.map(|at| Sprite { at: view.to_screen(at), glyph, family, card, is_phone }));
         id.0 += 1;
     }
@@ -110,7 +111,7 @@ impl<'a> Scene<'a> {
             scene.badges = running
                 .filter_map(|(id, node)| {
                     let badge = badges.get(node.template as usize)?(node, world.now());
-                    if !layout.is_packed(id) {
+                    if !layout.is_packed(id) || scene.sprite(id)?.card.is_some() {
                         return Some((id, badge?));
                     }
                     Some((id, Badge { value: name_suffix(&node.name).to_owned(), ..badge.unwrap_or_default() }))
@@ -188,6 +189,12 @@ impl<'a> Scene<'a> {
     /// The radius of the circle around a glyph, in pixels.
     pub fn radius(&self, sprite: &Sprite) -> f32 {
         radius(sprite.glyph) * self.scale
+    }
+
+    /// Returns the nodes whose cards a box overlaps.
+    pub fn cards_under(&self, bounds: BoundingBox) -> impl Iterator<Item = NodeId> {
+        let is_under = move |sprite: &Sprite| sprite.card.is_some() && self.body(sprite).overlaps(&bounds);
+        self.shapes().filter(move |(.., sprite)| is_under(sprite)).map(|(id, ..)| id)
     }
 
     /// Returns half the size of a card that is near a point.

@@ -1,11 +1,11 @@
-//! The ground (static background) layer: headings, zones, links, node bodies and names, and their hit areas.
+//! The ground (static background) layer: zones, links, node bodies and names, and their hit areas.
 
 pub(super) mod areas;
 mod bodies;
 mod frames;
-mod headings;
 mod links;
 mod names;
+mod roads;
 
 use std::hash::Hash;
 
@@ -13,12 +13,12 @@ use crate::model::state::Partition;
 
 use super::boundary;
 use super::context::Scene;
-use super::display_list::{DisplayList, Hit, HitArea, Target};
-use super::geometry::{BoundingBox, Path, Point};
 use super::hasher::ChangeHasher;
-use super::layer::{Dash, Pen, Text};
-use super::placer::TextPlacer;
-use super::theme::ColorRole;
+use super::output::display_list::{DisplayList, Hit, HitArea, Target};
+use super::output::geometry::{BoundingBox, Path, Point};
+use super::output::layer::{Dash, Pen, Text};
+use super::output::placer::TextPlacer;
+use super::output::theme::ColorRole;
 use super::view::View;
 
 use bodies::draw_body;
@@ -51,7 +51,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     list.cut_links.clear();
     list.placer = TextPlacer::new(Point::default(), Point::new(scene.view.width, scene.view.height));
     if let Some(groups) = &scene.collapsed {
-        super::overview::draw_shapes(scene, groups, &mut list.ground);
+        super::nodes::overview::draw_shapes(scene, groups, &mut list.ground);
         return;
     }
     let links = collect_links(scene);
@@ -81,13 +81,13 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     } else {
         (30_000 / links.len().max(1)).clamp(12, 110)
     } as u8;
-    links::draw_roads(scene, &mut list.ground, &links);
+    roads::draw(scene, &mut list.ground, &links);
     links.iter().for_each(|link| draw_link(scene, list, link, link_alpha));
     for path in frames::relayed_links(scene) {
         list.ground.path_behind(&path, Pen::new(ColorRole::Line, 1.25).alpha(link_alpha), &list.labels);
     }
     draw_successor_arrows(scene, &mut list.ground);
-    super::architecture::draw_call_arrows(scene, &mut list.ground, &list.labels);
+    super::nodes::architecture::draw_call_arrows(scene, &mut list.ground, &list.labels);
     for (from, to) in &list.boundary {
         let pen = Pen::new(ColorRole::Warn, 2.5).dash(Dash::Dashed);
         list.ground.path_behind(&Path::straight(*from, *to), pen, &list.labels);
@@ -98,7 +98,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
 fn draw_shapes(scene: &Scene, list: &mut DisplayList) {
     for (id, node, sprite) in scene.shapes() {
         let radius = scene.radius(sprite);
-        if !scene.is_visible(sprite.at, radius + 8.0) {
+        if !scene.is_visible(sprite.at, scene.body_half_size(sprite).max(radius) + 8.0) {
             continue;
         }
         let stack = scene.stack(id);
@@ -106,12 +106,12 @@ fn draw_shapes(scene: &Scene, list: &mut DisplayList) {
             Some(stack) => stack.draw_body(scene, &mut list.ground, sprite, node.kind),
             None => draw_body(scene, &mut list.ground, sprite, node, scene.badges.get(&id)),
         }
-        if let Some(station) = super::station::Station::of(scene, id) {
+        if let Some(station) = super::nodes::station::Station::of(scene, id) {
             station.draw_ground(scene, &mut list.ground);
         }
         if node.links.is_empty() && stack.is_none() && scene.is_detailed {
             let pen = Pen::new(ColorRole::Muted, 1.25).dash(Dash::Dashed);
-            list.ground.circle(sprite.at, radius + 9.0 * scene.scale, None, Some(pen));
+            scene.draw_outline(&mut list.ground, id, 9.0 * scene.scale, pen);
         }
         let target = Target::Node(stack.map_or(id, |stack| stack.target));
         let Some(half) = sprite.card else {
@@ -129,32 +129,23 @@ fn draw_shapes(scene: &Scene, list: &mut DisplayList) {
     }
 }
 
-/// Places the texts by priority: headings and titles, names, room for status lines, and then labels of lines.
+/// Places the texts by priority: titles, names, room for status lines, and then labels of lines.
 fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas: &[areas::Area]) {
     for (_, _, sprite) in scene.shapes().filter(|(_, _, sprite)| scene.is_detailed && scene.is_visible(sprite.at, 60.0))
     {
         let BoundingBox { min, max } = scene.body(sprite);
         list.placer.reserve(min, max);
     }
-    super::architecture::reserve_handles(scene, &mut list.placer);
+    super::nodes::architecture::reserve_handles(scene, &mut list.placer);
     let titles = |is_minor: bool| areas.iter().filter(move |area| area.is_minor == is_minor).map(areas::Area::title);
-    for title in headings::texts(scene).into_iter().chain(titles(false)) {
+    for title in titles(false) {
         list.placer.place(&mut list.ground, title);
     }
-    // An overlay covers the top margin.
+    // The margins hold controls, captions and the plot.
     list.placer.reserve(Point::default(), Point::new(scene.view.width, scene.view.insets.top));
-    let footer_top = scene.view.height - scene.view.insets.bottom;
-    if scene.narration.footer.height > 0.0 {
-        list.placer.reserve(
-            Point::new(0.0, footer_top),
-            Point::new(scene.view.width, footer_top + scene.narration.footer.height),
-        );
-    }
-    if scene.layout.focus().is_play {
-        let View { width, height, insets, .. } = *scene.view;
-        list.placer.reserve(Point::new(0.0, footer_top), Point::new(width, height));
-        list.placer.reserve(Point::new(width - insets.right, 0.0), Point::new(width, height));
-    }
+    let View { width, height, insets, .. } = *scene.view;
+    list.placer.reserve(Point::new(0.0, height - insets.bottom), Point::new(width, height));
+    list.placer.reserve(Point::new(width - insets.right, 0.0), Point::new(width, height));
     let mut lines = list.boundary.clone();
     if links.len() <= MAX_AVOIDED_LINKS {
         lines.extend(links.iter().filter(|link| !link.is_faint()).flat_map(|link| link.path.segments()));
@@ -181,7 +172,7 @@ fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas
         let _ = ends
             .map(|at| Text { weight: 600, ..Text::label(at, "partition", ColorRole::WarnText) })
             .any(|label| placer.place_near(&mut list.ground, 8.0, &label));
-        let labels_all = links.len() <= MAX_TIMED_LINKS && !scene.view.is_small() && !scene.layout.focus().is_play;
+        let labels_all = links.len() <= MAX_TIMED_LINKS && !scene.view.is_small() && scene.layout.focus().is_step;
         // The evidence needs the room beside the links.
         if scene.narration.pins.is_empty() {
             label_delays(scene, &mut placer, &mut list.ground, links, labels_all);
@@ -210,7 +201,8 @@ fn cache_key(scene: &Scene) -> u64 {
         hasher.write_word(u64::from(card.x.to_bits()) << 32 | u64::from(card.y.to_bits()));
         if let Some(badge) = scene.badges.get(&id) {
             let shows_value = scene.sprite(id).is_some_and(|sprite| bodies::value_size(scene, sprite, badge).is_some());
-            (badge.hue, badge.solid, shows_value, badge.successor, &badge.ejected).hash(&mut hasher);
+            (badge.hue, badge.solid, shows_value, badge.value.is_empty(), badge.successor, &badge.ejected)
+                .hash(&mut hasher);
         }
         for link in &node.links {
             let flags = u64::from(link.cut) << 2 | u64::from(link.held) << 1 | u64::from(is_unreliable(link));

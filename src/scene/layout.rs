@@ -7,14 +7,17 @@
 
 mod arrows;
 mod board;
+mod bodies;
 mod cards;
 mod columns;
+pub(super) mod fit;
 mod focus;
 mod footprint;
 mod force;
 mod lanes;
 mod map;
 mod shapes;
+pub(super) mod slide;
 
 use std::hash::Hash;
 use std::rc::Rc;
@@ -23,14 +26,14 @@ use crate::model::{Node, World};
 use crate::scenario::{self, Document};
 use crate::sim::{CompactSort, NodeId, SortedMap};
 
-use super::geometry::{Point, bezier, bounding_box, clamp, segment_distance};
-use super::glyph;
 use super::hasher::ChangeHasher;
+use super::nodes::glyph;
+use super::output::geometry::{Point, bezier, bounding_box, clamp, segment_distance};
 pub use crate::scenario::Layout as LayoutKind;
 
-pub(super) use board::Form;
+pub(super) use bodies::Form;
 pub(crate) use cards::CardGroups;
-pub(crate) use focus::{Focus, Frame, Stacking};
+pub(crate) use focus::{Focus, Frame, large_groups};
 pub(super) use footprint::Footprint;
 pub(super) use lanes::MAX_LANE_MARGIN;
 pub(crate) use lanes::region_of;
@@ -153,7 +156,7 @@ const SUBCOLUMN_GAP: f32 = 66.0;
 const DEPARTED: u32 = u32::MAX;
 
 /// The distance from the headings to the topmost nodes.
-pub(super) const HEADING_OFFSET: f32 = 58.0;
+const HEADING_OFFSET: f32 = 58.0;
 
 /// Maps a column and a slot index to a position.
 type PositionFn = Box<dyn Fn(usize, usize) -> Point>;
@@ -210,6 +213,9 @@ pub struct Layout {
     /// The offsets between nodes, in sums of their radii, of which one is the shortest however the axes are scaled.
     tightest_gaps: Vec<Point>,
     group_titles: SortedMap<u32, String>,
+    /// By template. A group without a body is drawn as icons.
+    bodies: SortedMap<u32, bodies::Body>,
+    name_widths: SortedMap<u32, bodies::NameWidth>,
     cards: cards::Cards,
     board: board::Board,
 }

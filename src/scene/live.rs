@@ -7,15 +7,15 @@ use crate::scenario::profile_between;
 use crate::sim::{Micros, NodeId, RecordId, Status, format_time};
 
 use super::context::Scene;
-use super::display_list::{DisplayList, Target};
-use super::geometry::{Point, bounding_box};
-use super::glyph::{self, Sprite};
 use super::ground::badge_text;
-use super::layer::{Dash, Item, Layer, Pen, Text};
-use super::messages::{MAX_HIGHLIGHTED, label_messages, label_sample, progress};
-use super::status::{self, format_tenths};
-use super::theme::ColorRole;
-use super::tooltip::{TOOLTIP_GAP, draw_tooltip};
+use super::nodes::glyph::{self, Sprite};
+use super::nodes::status::{self, format_tenths};
+use super::output::display_list::{DisplayList, Target};
+use super::output::geometry::Point;
+use super::output::layer::{Dash, Item, Layer, Pen, Text};
+use super::output::theme::ColorRole;
+use super::output::tooltip::{TOOLTIP_GAP, draw_tooltip};
+use super::traffic::messages::{label_sample, progress};
 
 /// Shorter timers would only flicker.
 const MIN_TIMER: Micros = Micros::ms(50);
@@ -24,8 +24,8 @@ const NOTICEABLE_WAIT: Micros = Micros::ms(500);
 
 pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     if let Some(groups) = &scene.collapsed {
-        let traffic = super::flows::draw(scene, groups, &mut list.live);
-        super::overview::draw_status(scene, groups, Some(&traffic), &mut list.live);
+        let traffic = super::traffic::flows::draw(scene, groups, &mut list.live);
+        super::nodes::overview::draw_status(scene, groups, Some(&traffic), &mut list.live);
         list.tags.clear();
         return;
     }
@@ -37,22 +37,23 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
             continue;
         }
         match scene.stack(id) {
+            Some(_) if sprite.card.is_some() => {}
             Some(stack) => stack.draw_count(scene, &mut list.live, sprite),
             None => draw_node_state(scene, &mut list.live, sprite, node, scene.badges.get(&id)),
         }
-        match super::station::Station::of(scene, id) {
-            Some(station) => station.draw(scene, list),
-            None => super::queues::draw(scene, &mut placer, list, node, sprite),
+        match super::nodes::station::Station::of(scene, id) {
+            Some(station) => station.draw(scene, &mut placer, list),
+            None => super::nodes::queues::draw(scene, &mut placer, list, node, sprite),
         }
     }
-    super::waiting::draw(scene, &mut placer, list);
-    super::architecture::draw_selected_arrow(scene, list);
-    super::architecture::draw_bottleneck(scene, &mut placer, &mut list.live);
-    super::evidence::draw(scene, &mut placer, list);
+    super::nodes::waiting::draw(scene, &mut placer, list);
+    super::nodes::architecture::draw_selected_arrow(scene, list);
+    super::nodes::architecture::draw_bottleneck(scene, &mut placer, &mut list.live);
+    super::traffic::evidence::draw(scene, &mut placer, list);
     for (id, badge) in scene.badges.iter().filter(|_| scene.is_detailed) {
         if let Some(sprite) = scene.sprite(*id)
             && let Some(waited) = badge.waiting
-            && !scene.layout.focus().is_play
+            && scene.layout.focus().is_step
             && waited >= NOTICEABLE_WAIT
             && !(sprite.is_phone && sprite.card.is_some())
         {
@@ -68,13 +69,10 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
         draw_causal_chain(scene, &mut list.live);
     }
     if !scene.narration.is_held {
-        super::losses::draw(scene, &mut placer, list);
+        super::traffic::losses::draw(scene, &mut placer, list);
     }
     label_sample(scene, &mut placer, list);
-    let arrowheads = list.dots.iter().filter(|dot| dot.arrow).take(MAX_HIGHLIGHTED);
-    arrowheads.filter_map(|dot| bounding_box(dot.arrowhead())).for_each(|(min, max)| placer.reserve(min, max));
-    label_messages(scene, &mut placer, list);
-    super::tags::draw(scene, list);
+    super::traffic::tags::draw(scene, list);
     if let Some((from, to)) = scene.view.divider {
         list.over.line(from, to, Pen::new(ColorRole::Warn, 2.5).dash(Dash::Dashed));
     }
@@ -143,7 +141,7 @@ fn draw_timer(scene: &Scene, layer: &mut Layer, sprite: &Sprite, share: f32, col
     const BAR_INSET: f32 = 10.0;
     let Some(half) = sprite.card else {
         let radius = scene.radius(sprite) + 5.0 * scene.scale;
-        let width = if scene.layout.focus().is_play { 4.5 * scene.scale } else { 2.0 };
+        let width = 4.5 * scene.scale;
         return layer.items.push(Item::Arc { at: sprite.at, radius, turn: share, pen: Pen::new(color, width) });
     };
     let at = sprite.at.offset(BAR_INSET - half.x, half.y - BAR_HEIGHT * 0.3, 1.0);

@@ -11,79 +11,49 @@
 //! svg::paint(&list, &view, "title", "description")
 //! ```
 //!
-//! The modules form layers without cycles. `geometry`, `layer` and `display_list` define the output, `layout` and
-//! `view` the input, and `context` what one frame derives from the input. `journeys` chooses the messages.
-//! `ground`, `messages`, `station`, `waiting`, `losses` and `live` draw it.
-//! `narration` is what playback adds, which `tags`, `evidence` and `footer` draw.
+//! `layout` and `view` are the input, and `context` is what one frame derives from them. `nodes` and `traffic` draw into
+//! the display list, which `output` defines. `ground` and `live` compose its cached and its per-frame layer.
 
-mod architecture;
 mod boundary;
-mod collapsed;
-mod compose;
 mod context;
-mod display_list;
-mod evidence;
-mod fit;
-mod flows;
-mod footer;
-mod geometry;
 pub mod gif;
-mod glyph;
 mod ground;
 mod hasher;
-mod icons;
-mod journeys;
-mod labels;
-mod layer;
 mod layout;
 mod live;
-mod losses;
-mod messages;
-mod narration;
-mod overview;
-mod placer;
-mod plot;
-mod queues;
-mod slide;
-mod stack;
-mod station;
-mod status;
+mod nodes;
+mod output;
 pub mod svg;
-mod tags;
-mod text;
-mod theme;
-mod tooltip;
+mod traffic;
 mod view;
-mod waiting;
 
 #[cfg(test)]
 mod tests;
 
 #[cfg(target_arch = "wasm32")]
 pub(crate) use crate::model::Icon;
-pub(crate) use display_list::{CardFrame, ChipPlace};
-pub use display_list::{DisplayList, Dot, Hit, HitArea, Mark, Target};
-pub(crate) use fit::node_radius;
-pub(crate) use footer::footer_height;
-pub use geometry::{Point, bezier, clamp};
-pub(crate) use glyph::draw_star;
-pub use glyph::{draw as draw_glyph, glyph_for_kind};
-pub(crate) use layer::MIN_TEXT_SIZE;
-pub use layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};
+pub(crate) use layout::fit::node_radius;
+pub(crate) use layout::slide::Slide;
 pub use layout::{Aspect, Heading, Layout, LayoutKind, MapArea, Plan, PlanGroup};
-pub(crate) use layout::{CardGroups, Focus, Frame, Stacking, region_of};
-pub(crate) use losses::LOSS_SECONDS;
-pub(crate) use messages::{is_reply, progress};
-pub(crate) use narration::{Followed, Footer, FooterCaption, KeyEntry, Narration, Pin, reading_seconds};
-pub(crate) use placer::TextPlacer;
-pub(crate) use plot::{LatencyPlot, PlottedAction, plot_height};
-pub(crate) use slide::Slide;
+pub(crate) use layout::{CardGroups, Focus, Frame, large_groups, region_of};
+pub(crate) use nodes::glyph::draw_star;
+pub use nodes::glyph::{draw as draw_glyph, glyph_for_kind};
 #[cfg(target_arch = "wasm32")]
-pub(crate) use station::station_center;
-pub(crate) use text::{abbreviate, bold_factor, node_label};
-pub use text::{shorten, text_width};
-pub use theme::{ColorRole, FAMILIES, Rgba, Theme, family_name};
-pub use tooltip::draw_tooltip;
+pub(crate) use nodes::station::station_center;
+pub(crate) use output::display_list::{CardFrame, ChipPlace, Plotted};
+pub use output::display_list::{DisplayList, Dot, Hit, HitArea, Mark, Target};
+pub use output::geometry::{Point, bezier, clamp};
+pub(crate) use output::layer::MIN_TEXT_SIZE;
+pub use output::layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};
+pub(crate) use output::placer::TextPlacer;
+pub(crate) use output::text::{abbreviate, bold_factor, node_label};
+pub use output::text::{shorten, text_width};
+pub use output::theme::{ColorRole, FAMILIES, Rgba, Theme, family_name};
+pub use output::tooltip::draw_tooltip;
+pub(crate) use traffic::footer::footer_height;
+pub(crate) use traffic::losses::LOSS_SECONDS;
+pub(crate) use traffic::messages::{is_reply, progress};
+pub(crate) use traffic::narration::{Followed, Footer, FooterCaption, KeyEntry, Narration, Pin, reading_seconds};
 pub use view::{Camera, DraggedLink, FIT_ZOOM, Insets, LostMessage, MAX_ZOOM, MIN_ZOOM, View};
 
 use crate::model::World;
@@ -116,10 +86,10 @@ pub(crate) fn build_narrated(
     list.pins.clear();
     list.over.clear();
     list.plotted.clear();
-    messages::draw(&scene, list);
+    traffic::messages::draw(&scene, list);
     live::build(&scene, list);
-    architecture::draw_handles(&scene, list);
-    list.captions = footer::draw(&scene, &mut list.over);
+    nodes::architecture::draw_handles(&scene, list);
+    list.captions = traffic::footer::draw(&scene, &mut list.over);
     list.sprites = sprites;
 }
 
@@ -129,7 +99,7 @@ pub(crate) fn is_clear(world: &World, view: &View, layout: &Layout, min: Point, 
     let (mut sprites, narration) = (Vec::new(), Narration::default());
     context::place_sprites(world, view, layout, &mut sprites);
     let scene = context::Scene::new(world, view, layout, &narration, &sprites);
-    let bounds = geometry::BoundingBox { min, max };
+    let bounds = output::geometry::BoundingBox { min, max };
     let links = world.nodes().flat_map(|(id, node)| node.links.iter().map(move |link| (id, link.to)));
     let mut segments = links.filter_map(|(from, to)| scene.path(from, to)).flat_map(|path| path.segments());
     min.y >= 0.0

@@ -9,10 +9,10 @@ mod tracks;
 
 use std::fmt::Write;
 
-use super::display_list::{DisplayList, Dot, Mark};
-use super::geometry::Point;
-use super::layer::{Anchor, Item, Layer, Outline, Pen, Text};
-use super::theme::ColorRole;
+use super::output::display_list::{DisplayList, Dot, Mark};
+use super::output::geometry::Point;
+use super::output::layer::{Anchor, Item, Layer, Outline, Pen, Text};
+use super::output::theme::ColorRole;
 use super::view::View;
 pub(crate) use animated::{AnimatedSvg, SVG_FRAME_RATE, StillFrame};
 use palette::Palette;

@@ -3,11 +3,11 @@
 use crate::model::Family;
 use crate::sim::{DropReason, NodeId, RecordId};
 
-use super::display_list::Target;
-use super::fit::fit;
-use super::geometry::{Point, clamp};
+use super::layout::fit::fit;
 use super::layout::{Aspect, Layout};
-use super::theme::Theme;
+use super::output::display_list::Target;
+use super::output::geometry::{Point, clamp};
+use super::output::theme::Theme;
 
 pub const MIN_ZOOM: f32 = 0.02;
 pub const MAX_ZOOM: f32 = 6.0;
@@ -229,7 +229,7 @@ impl View {
     }
 }
 
-/// The radius of a node with its arcs and rings, in world units. See [`super::glyph::radius`].
+/// The radius of a node with its arcs and rings, in world units. See [`super::nodes::glyph::radius`].
 const NODE_RADIUS: f32 = 40.0;
 /// The height of a heading, in pixels.
 const HEADING_HEIGHT: f32 = 12.0;

@@ -12,7 +12,7 @@ use yew::platform::spawn_local;
 
 use crate::editor::{EditCommand, Page};
 use crate::link::{self, ViewState};
-use crate::player::{Action, Player, Severity};
+use crate::player::{Action, GuideAction, Player, Severity};
 use crate::scenario::{builtin, builtins};
 use crate::scene::Target;
 use crate::sim::Time;
@@ -24,7 +24,7 @@ use super::scenarios::{self, OnFailure};
 /// A change to the session. The player is never borrowed while subscribers run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// The user is about to switch to another scenario or lesson step.
+    /// The user is about to switch to another scenario, lesson step or mode.
     BeforeSwitch,
     /// The editor is about to handle an action.
     BeforeEdit,
@@ -250,7 +250,15 @@ fn lacks_engine(action: &Action) -> bool {
 fn switches_scenario(action: &Action) -> bool {
     match action {
         Action::Open(_) | Action::Return | Action::Step(_) => true,
-        Action::Edit(editing) => matches!(**editing, EditCommand::Start(_)),
+        Action::Edit(editing) => matches!(**editing, EditCommand::Start(_) | EditCommand::Begin | EditCommand::Leave),
+        Action::Guide(action) => matches!(
+            action,
+            GuideAction::Focus(_)
+                | GuideAction::Leave
+                | GuideAction::Play
+                | GuideAction::Playground
+                | GuideAction::WholeScenario
+        ),
         _ => false,
     }
 }

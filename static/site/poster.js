@@ -36,12 +36,12 @@ function stored(key) {
 }
 
 /**
- * Returns whether a link opens the lesson (src/ui/services/mode.rs).
+ * Returns whether a link opens the lesson (src/ui/services/open.rs).
  * @param {import("../modules/link.js").LinkSummary} link
  */
 function opensLesson({ isPlain, step }) {
   if (isEmbed) return query.get("lesson") === "1" && (isPlain || Boolean(step));
-  return Boolean(step) || (isPlain && stored("faultline.mode") !== "all-controls");
+  return Boolean(step) || isPlain;
 }
 
 /**

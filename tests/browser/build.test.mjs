@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
+import { openScenario, useTool } from "./frame.mjs";
 import { setUp, started } from "./harness.mjs";
 import { clock, click, clockPasses, component, later, notice, standAt } from "./gestures.mjs";
 import { BINARY } from "./binary.mjs";
@@ -18,7 +19,7 @@ function builder(page) {
     editor,
     field,
     begin: async (card) => {
-      await page.locator("#new").click();
+      await useTool(page, "settings", "#edit");
       await editor.getByRole("button", { name: card }).click();
     },
     add: (name) => editor.getByRole("button", { name: `Add to ${name}`, exact: true }).click(),
@@ -174,11 +175,11 @@ test("what one builds waits while one looks at something else, also when the pag
   await build.begin("Empty canvas");
   await build.place("server", "web server");
   await page.locator("#close-editor").click();
-  await page.locator("#scenario").selectOption("raft");
+  await openScenario(page, "raft");
   await component(page, "server-5").waitFor({ state: "attached" });
   await page.reload();
   await started(page);
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   await build.editor.getByRole("button", { name: /Continue your current draft/ }).click();
   await component(page, "api-2").waitFor({ state: "attached" });
 });

@@ -7,6 +7,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { openScenario, useTool } from "./frame.mjs";
 import { DIST, serve, setUp, started, STRICT_CSP, visit } from "./harness.mjs";
 import { BINARY } from "./binary.mjs";
 import { LONG_ONLY } from "./sample.mjs";
@@ -109,14 +110,14 @@ test("a sandboxed embed has the digests of the command line", async (t) => {
 
 test("an exercise that is chosen in the picker waits for the engine", async (t) => {
   const page = await stage.open(t, "#1.chat");
-  await page.locator("#scenario").selectOption("write-broadcast");
+  await openScenario(page, "write-broadcast");
   await runsCleanly(page, "write-broadcast");
 });
 
 test("a stored draft with code runs once the engine has arrived", LONG_ONLY, async (t) => {
   const page = await stage.open(t, "#1.chat");
   await page.evaluate((json) => localStorage.setItem("faultline.draft", json), scenario(CHATTER));
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   await page.getByRole("button", { name: "Continue your current draft" }).click();
   await runsCleanly(page);
 });

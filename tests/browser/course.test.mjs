@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openTools } from "./gestures.mjs";
+import { openTools } from "./frame.mjs";
 import { setUp, started } from "./harness.mjs";
 import { download, share } from "./sharing.mjs";
 import { sampled } from "./sample.mjs";

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { useTool } from "./frame.mjs";
 import { analyzed } from "./analysis.mjs";
 import { screenshot, setUp, wrong } from "./harness.mjs";
 import { click, clock, component, notice, place, standAt, sticksOut } from "./gestures.mjs";
@@ -37,7 +38,7 @@ async function selectArrow(page, from, to) {
 
 async function newDesign(t, options) {
   const page = await stage.open(t, "", options);
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   await page.getByRole("button", { name: "Draw an architecture" }).click();
   await heading(page, "clients");
   return page;
@@ -60,7 +61,7 @@ test("an outage and its fix take fewer than 20 actions", async (t) => {
     () => type(setting(page, "Retries"), "3").then(() => standAt(page, 10)),
     () => click(page, "db-1"),
     () => page.locator(".inspector").getByRole("button", { name: /^Slow down/ }).click().then(() => standAt(page, 45)),
-    () => page.locator("#compare").click(),
+    () => useTool(page, "experiment", "#compare"),
     () => selectArrow(page, "api-2", "db-1"),
     () => type(setting(page, "Retry budget"), "0.1"),
     () => page.locator("#share").click(),

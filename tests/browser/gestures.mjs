@@ -5,6 +5,7 @@
 // known instant first: then the same thing happens on a fast machine and on a slow one.
 
 import assert from "node:assert/strict";
+import { openTab, useTool } from "./frame.mjs";
 import { seekEnded } from "./progress.mjs";
 
 /** The button by which a component is there for those who do not use the canvas: `gateway-1, up`. */
@@ -89,18 +90,8 @@ export async function choose(page, name, entry) {
   await page.getByRole("menuitem", { name: entry }).click();
 }
 
-/** Leaves a lesson for Play if one is open, and opens the tools. */
-export async function openTools(page) {
-  await page.locator("#mode, #tools").first().waitFor();
-  if (!(await page.locator("#tools").count())) await page.locator("#mode").click();
-  await page.locator("#tools[aria-pressed=false]").click();
-}
-
-/** What one seldom needs of the page stands in a menu: #theme, #language, #hunt, #reseed, #keys. */
-export async function seldom(page, entry) {
-  await page.locator("#more").click();
-  await page.locator(`.menu ${entry}`).click();
-}
+/** Presses a button of the Settings tab: #theme, #language, #reseed, #keys. */
+export const seldom = (page, entry) => useTool(page, "settings", entry);
 
 /** By keyboard, on the component's button. */
 export async function press(page, name, key) {
@@ -110,7 +101,10 @@ export async function press(page, name, key) {
 
 export const log = (page) => page.locator(".log-panel");
 /** Waits until the log has a line. */
-export const logged = (page, text) => log(page).locator("li").filter({ hasText: text }).first().waitFor();
+export async function logged(page, text) {
+  await openTab(page, "events");
+  await log(page).locator("li").filter({ hasText: text }).first().waitFor();
+}
 export const verdict = (page) => page.locator("#verdict");
 export const notice = (page, text) => page.getByRole("status").getByText(text).first().waitFor();
 
@@ -157,7 +151,7 @@ export async function picture(page) {
 export const sticksOut = (page) =>
   page.evaluate(() => {
     // A toolbar that scrolls by itself may be longer than it is wide, and so may what is not shown.
-    const kept = ".toolbar, .tools, .transport, .unseen, .bar, .veil, .chart, .doing > *, .verdict > *";
+    const kept = ".toolbar, .tools, .transport, .unseen, .bar, .veil, .chart, .verdict > *";
     const out = [...document.querySelectorAll("#app *")].filter((each) => {
       const { left, right, width } = each.getBoundingClientRect();
       return width > 0 && !each.closest(kept) && (right > innerWidth + 1 || left < -1);

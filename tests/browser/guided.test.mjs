@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openTools } from "./frame.mjs";
 import { sampledInDevelopment } from "./dist.mjs";
 import { setUp, wrong } from "./harness.mjs";
-import { click, component, componentIs, openTools, place, settled, sticksOut } from "./gestures.mjs";
+import { click, component, componentIs, place, settled, sticksOut } from "./gestures.mjs";
 import { hurried, playUntil } from "./playback.mjs";
 import { sampled } from "./sample.mjs";
 
@@ -176,7 +177,7 @@ test("Play opens the playground and ends the step, and open tools are remembered
 test("folding the lesson ends its step", async (t) => {
   const page = await open(t, "#1.balancing");
   await openTools(page);
-  await page.locator("#start-lesson").click();
+  await page.locator("#mode").click();
   await page.locator(".answer").first().waitFor();
   await page.locator(".fold", { hasText: "Lesson" }).click();
   await page.locator(".fold", { hasText: "Lesson" }).click();

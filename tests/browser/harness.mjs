@@ -15,6 +15,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { createRequire } from "node:module";
 import { after } from "node:test";
 import { fileURLToPath } from "node:url";
+import { withTools } from "./frame.mjs";
 import { serve } from "../../tools/server.mjs";
 import { DIST } from "./dist.mjs";
 import { browserEnvironment, REGION } from "./environment.mjs";
@@ -61,18 +62,9 @@ export function launch(flags = [], env = browserEnvironment(PACKAGES)) {
   });
 }
 
-/** Stores the choice of a visitor who prefers all controls, where storage is allowed and no choice has been made. */
-export function preferAllControls() {
-  try {
-    if (!localStorage.getItem("faultline.mode")) localStorage.setItem("faultline.mode", "all-controls");
-  } catch {
-    // A sandboxed frame has no storage.
-  }
-}
-
 /**
- * Opens `url` in a context of its own; `errors` grows with whatever goes wrong in the page or its frames. The visitor has
- * chosen all controls before, unless `firstVisit` is set. `fewFrames` limits the frame rate of playback, and `noPoster`
+ * Opens `url` in a context of its own; `errors` grows with whatever goes wrong in the page or its frames. A plain link opens
+ * the whole scenario with its tools, unless `firstVisit` is set. `fewFrames` limits the frame rate of playback, and `noPoster`
  * leaves the animation out of the loading screen.
  */
 export async function visit(browser, url, { width = 1280, height = 800, theme = "light", reducedMotion = false, firstVisit = false, ...more } = {}) {
@@ -87,7 +79,6 @@ export async function visit(browser, url, { width = 1280, height = 800, theme = 
     ...context,
   };
   const page = await (await browser.newContext(options)).newPage();
-  if (!firstVisit) await page.context().addInitScript(preferAllControls);
   if (fewFrames) await page.context().addInitScript(limitFrameRate);
   // static/site/poster.js shows no poster in a window of this name.
   if (noPoster) await page.context().addInitScript(() => window === top && (window.name = "faultline-figure"));
@@ -98,7 +89,7 @@ export async function visit(browser, url, { width = 1280, height = 800, theme = 
   // What the page itself breaks off, by going elsewhere, is no failure.
   const failed = (request) => request.failure()?.errorText !== "net::ERR_ABORTED";
   page.on("requestfailed", (request) => failed(request) && errors.push(`${request.url()}: ${request.failure()?.errorText}`));
-  await page.goto(url);
+  await page.goto(firstVisit ? url : withTools(url));
   return { page, errors };
 }
 

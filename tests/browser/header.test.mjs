@@ -1,4 +1,4 @@
-// The header: what the scenario is called and whether it holds can be read at every width; the rest stands in a menu.
+// The header: what the scenario is called and whether it holds can be read at every width; the rest is in the drawer.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -33,26 +33,16 @@ for (const [name, link] of [["holds", "#1~scaling.at~2s.end"], ["is broken", "#1
   });
 }
 
-test("what one seldom needs stands in a menu, for keys too", async (t) => {
+test("the settings are in the drawer, for keys too", async (t) => {
   const page = await stage.open(t, "#1~chat.at~2s.end");
-  await page.locator("#more").focus();
-  await page.keyboard.press("Enter");
-  const entry = (name) => page.getByRole("menuitem", { name });
-  await entry("New scenario").waitFor();
-  const focused = (name) => page.waitForFunction((name) => document.activeElement.textContent.startsWith(name), name);
-  await focused("New scenario");
-  await page.keyboard.press("ArrowUp");
-  await focused("All scenarios");
-  await page.keyboard.press("Escape");
-  await page.getByRole("menu").waitFor({ state: "detached" });
-  await seldom(page, "#keys");
+  await page.locator("#tab-inspect").press("ArrowLeft");
+  await page.locator("#tab-experiment[aria-selected=true]:focus").press("ArrowLeft");
+  await page.locator("#keys").press("Enter");
   await page.getByRole("dialog", { name: "Shortcuts and legend" }).waitFor();
   await page.keyboard.press("Escape");
   await seldom(page, "#theme");
   await page.locator("html[data-theme=dark]").waitFor();
-  await page.locator("#more").click();
   const seed = await page.locator("#reseed kbd").textContent();
   await page.locator("#reseed").click();
-  await page.locator("#more").click();
   await page.locator("#reseed kbd").filter({ hasNotText: new RegExp(`^${seed}$`) }).waitFor();
 });

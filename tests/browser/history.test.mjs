@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openScenario, showsScenario, useTool } from "./frame.mjs";
 import { share } from "./sharing.mjs";
 import { pathToFileURL } from "node:url";
 import { serve, setUp, started } from "./harness.mjs";
@@ -12,7 +13,7 @@ const stage = await setUp();
 const fragment = (page) => page.evaluate(() => location.hash);
 const historyLength = (page) => page.evaluate(() => history.length);
 const titled = (page, title) => page.waitForFunction((title) => document.title === title, title);
-const showing = (page, name) => page.waitForFunction((name) => document.querySelector("#scenario")?.value === name, name);
+const showing = (page, name) => showsScenario(page, new RegExp(name, "i"));
 
 async function kill(page, node, second) {
   await standAt(page, second);
@@ -40,7 +41,7 @@ test("Back and Forward switch scenarios and restore the work in each", async (t)
   await kill(page, "sender-1", 3);
   await page.waitForURL(/kill~sender-1/);
 
-  await page.locator("#scenario").selectOption("raft");
+  await openScenario(page, "raft");
   await titled(page, "Raft consensus · Faultline");
   assert.equal(page.url(), `${stage.host.url}/?theme=dark#1.raft`);
   await kill(page, "server-2", 1);
@@ -101,7 +102,7 @@ test("the next lesson, a pasted link and a file each add one history entry", asy
 test("starting a scenario in the editor adds one entry, and edits rewrite it", async (t) => {
   const page = await stage.open(t, "#1.raft");
   const before = await historyLength(page);
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   await page.getByRole("button", { name: "A copy of" }).click();
   const title = page.locator('#editor [data-at="title"]');
   for (const text of ["First", "Second"]) {
@@ -122,7 +123,7 @@ test("choosing another scenario drops ?src=, and Back returns to the fetched one
   t.after(() => host.close());
   const page = await stage.goto(t, `${host.url}/?src=town.json`);
   await titled(page, "My town · Faultline");
-  await page.locator("#scenario").selectOption("raft");
+  await openScenario(page, "raft");
   await page.waitForURL(`${host.url}/#1.raft`);
   await page.goBack();
   await titled(page, "My town · Faultline");
@@ -147,7 +148,7 @@ test("the full app in a sandboxed frame switches scenarios without adding an ent
   const { page, app } = await framed(t, "#1.chat", "allow-scripts");
   const before = await historyLength(page);
   await app.locator("#mode").click();
-  await app.locator("#scenario").selectOption("raft");
+  await openScenario(app, "raft");
   await componentIs(app, "server-1", "up");
   assert.equal(await historyLength(page), before);
 });
@@ -155,7 +156,7 @@ test("the full app in a sandboxed frame switches scenarios without adding an ent
 test("Back works when the app is opened from a folder", async (t) => {
   const page = await stage.goto(t, pathToFileURL(`${stage.root}/index.html`).href);
   await started(page);
-  await page.locator("#scenario").selectOption("raft");
+  await openScenario(page, "raft");
   await page.waitForURL(/#1\.raft$/);
   await page.goBack();
   await showing(page, "chat");

@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { useTool } from "./frame.mjs";
 import { setUp } from "./harness.mjs";
-import { clock, later, notice, seldom } from "./gestures.mjs";
+import { clock, later, notice } from "./gestures.mjs";
 
 const stage = await setUp();
 
@@ -12,7 +13,7 @@ test("a hunt finds the one fault that loses a message, and leads back to where o
   await later(page, 1);
   await page.locator("#play[aria-label=Pause]").click();
   const before = await clock(page);
-  await seldom(page, "#hunt");
+  await useTool(page, "experiment", "#hunt");
   await notice(page, /Found a violation in run \d+\. The violation needs 1 fault: /);
   await page.locator("#verdict.broken").waitFor();
   await page.getByRole("button", { name: "Back to your run" }).click();

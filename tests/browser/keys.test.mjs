@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openTab } from "./frame.mjs";
 import { setUp } from "./harness.mjs";
 import { click, component, seldom, standAt } from "./gestures.mjs";
 
@@ -86,7 +87,7 @@ test("what must hold is shown, whatever is selected", async (t) => {
   for (const times of [1, 2]) {
     await page.locator("#verdict").click();
     await page.waitForFunction(() => {
-      const [panel, promise] = [".side", ".promises li"].map((each) => document.querySelector(each)?.getBoundingClientRect());
+      const [panel, promise] = [".drawer", ".promises li"].map((each) => document.querySelector(each)?.getBoundingClientRect());
       return promise && promise.top >= panel.top && promise.top < panel.bottom - 40;
     }, undefined, { timeout: 5000 }).catch(() => assert.fail(`not in sight after ${times}`));
   }
@@ -103,7 +104,8 @@ test("for whoever wants less motion time stands still until it is started", asyn
 test("who has turned a dial goes on by keys: a remote, the space bar, letters", async (t) => {
   const page = await stage.open(t, "#1~chat.at~1s.end");
   await standAt(page, 1);
-  const dial = page.locator(".side .field", { hasText: "Message rate per client" });
+  await openTab(page, "settings");
+  const dial = page.locator(".drawer .field", { hasText: "Message rate per client" });
   await dial.getByRole("slider").press("ArrowRight");
   const turned = await dial.locator(".now").innerText();
   assert.equal(await dial.getByRole("slider").getAttribute("aria-valuetext"), turned);

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openTab, useTool } from "./frame.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { clock, notice, standAt } from "./gestures.mjs";
 import { openWithTasks } from "./task-lesson.mjs";
@@ -20,8 +21,8 @@ test("a task is shown, and ticks", async (t) => {
 
 test("a lesson goes on by itself", async (t) => {
   const page = await stage.open(t, "#1~raft.end");
-  await page.locator("#start-lesson").click();
-  await page.locator("#hands-free").click();
+  await page.locator("#mode").click();
+  await useTool(page, "settings", "#hands-free");
   assert.equal(await page.locator("#hands-free").getAttribute("aria-pressed"), "true");
   await page.locator("#speed").selectOption("5×");
   // It waits for reading, and for the run; then the next step is there without a hand.
@@ -77,7 +78,7 @@ test("from a broken promise to what broke it, and a link that leads others there
   const link = "#1~chat.dial~acknowledge~before-store~500ms.kill~sender-1~2s.kill~sender-2~3s.at~3500ms.end";
   const page = await stage.open(t, link, { permissions: ["clipboard-read", "clipboard-write"] });
   await page.locator("#verdict.broken").waitFor();
-  await page.locator("#promises").click();
+  await openTab(page, "experiment");
   await page.locator(".promises ol").getByRole("button", { name: "Show" }).first().click();
   await page.locator("#inspector").waitFor();
   assert((await clock(page)) <= 3.1);

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { deflateRawSync, gzipSync } from "node:zlib";
+import { openScenario, showsScenario } from "./frame.mjs";
 import { IS_RELEASE, RELEASE_ONLY, sampledInDevelopment } from "./dist.mjs";
 import { clock } from "./gestures.mjs";
 import { DIST, serve, setUp, started, STRICT_CSP, visit, wrong } from "./harness.mjs";
@@ -271,7 +272,7 @@ for (const [path, how] of sampled(FAILURES, 5)) {
     app.repair();
     await alert.getByRole("button", { name: "Retry" }).click();
     await started(page);
-    assert.equal(await page.locator("#scenario").inputValue(), "raft");
+    await showsScenario(page, "Raft");
     assert.equal(await page.locator("#download-failure").count(), 0);
   });
 }
@@ -279,7 +280,7 @@ for (const [path, how] of sampled(FAILURES, 5)) {
 test("a scenario that fails to download later leaves the run as it is, and opens after Retry", RELEASE_ONLY, async (t) => {
   const app = await brokenHost(t, "/scenarios/paxos.js", "fails");
   const page = await openFailing(t, `${app.url}/#1.raft`);
-  await page.locator("#scenario").selectOption("paxos");
+  await openScenario(page, "paxos");
   const retry = page.getByRole("button", { name: "Retry" });
   await retry.waitFor();
   assert.match(await page.title(), /^Raft/);

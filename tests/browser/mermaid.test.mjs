@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { useTool } from "./frame.mjs";
 import { click, clockPasses, componentIs, notice, press, standAt, sticksOut } from "./gestures.mjs";
 import { screenshot, setUp, wrong } from "./harness.mjs";
 import { download, share } from "./sharing.mjs";
@@ -91,7 +92,7 @@ test("paste, break, fix and compare keeps the fault in both runs", async (t) => 
   await page.getByRole("button", { name: "Add a replica" }).click();
   await componentIs(page, "cart-api-3", "up");
   await componentIs(page, "postgres-1", "crashed");
-  await page.locator("#compare").click();
+  await useTool(page, "experiment", "#compare");
   await page.locator(".changes").getByText("cart-api: replicas 2 → 3").waitFor();
   assert.equal(await page.locator(".changes span").count(), 1);
 });

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { useTool } from "./frame.mjs";
 import { sampledInDevelopment } from "./dist.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { clockPasses, componentIs, place, seldom, spot, standAt, sticksOut } from "./gestures.mjs";
@@ -29,7 +30,7 @@ for (const theme of sampledInDevelopment(["light", "dark"], 2)) {
 
 test("on a phone, tabs switch the panels", async (t) => {
   const page = await stage.open(t, "", PHONE);
-  const panels = { Lesson: ".lesson-body", Selected: ".dials", Charts: ".vitals", Log: ".log-panel" };
+  const panels = { Inspect: ".state-view", Settings: ".dials", Charts: ".vitals", Events: ".log-panel" };
   for (const [tab, panel] of Object.entries(panels)) {
     await page.getByRole("tab", { name: tab }).tap();
     await page.locator(panel).waitFor();
@@ -46,12 +47,8 @@ test("on a phone, a tap selects and a long press opens the menu", async (t) => {
   await standAt(page, 2);
   const tapped = await place(page, "gateway-2");
   await page.touchscreen.tap(tapped.x, tapped.y);
-  // While there is a task the lesson stays, and the tab says that there is something new.
-  await page.locator(".tabs .unread", { hasText: "Selected" }).waitFor();
-  assert(await page.locator(".lesson-body").isVisible());
-  await page.getByRole("tab", { name: "Selected" }).tap();
   await page.locator("#inspector").getByRole("heading", { name: /gateway-2/ }).waitFor();
-  assert.equal(await page.locator(".tabs .unread").count(), 0);
+  await page.keyboard.press("Escape");
 
   const { x, y } = await place(page, "gateway-1");
   const touch = await page.context().newCDPSession(page);
@@ -78,53 +75,17 @@ test("on a phone, a tap selects and a long press opens the menu", async (t) => {
   assert.equal(await menu.count(), 0);
 });
 
-test("on a phone, a task stays in sight, and each step begins at its top", async (t) => {
+test("on a phone, each step of tasks begins at its top", async (t) => {
   const page = await openWithTasks(stage, t, "#1~chat.at~1s.end", PHONE);
   const scrolled = () => page.locator("aside.lesson").evaluate((panel) => panel.scrollTop);
   const toTop = () => page.waitForFunction(() => document.querySelector("aside.lesson").scrollTop === 0);
-  const errand = page.locator(".errand");
-  await errand.getByText("Wait until 10 messages are acknowledged").waitFor();
-  await page.getByRole("tab", { name: "Charts" }).tap();
-  await errand.tap();
-  await page.locator(".tasks li").first().waitFor();
-  assert((await scrolled()) > 0, "the task itself is shown");
+  await page.locator("#tools").tap();
+  await page.locator(".lesson .summary").scrollIntoViewIfNeeded();
+  assert((await scrolled()) > 0);
   assert.equal(await page.locator("header.top").evaluate((header) => header.getBoundingClientRect().top), 0, "and nothing else moves");
   await page.getByRole("button", { name: "Next →", exact: true }).tap();
   await page.locator(".count", { hasText: "2 of 7" }).waitFor();
   await toTop();
-
-  // What is simplified in one scenario is not what is in the next.
-  await page.locator(".simpler summary").tap();
-  await page.locator(".simpler[open]").waitFor();
-  await page.locator("#scenario").selectOption("raft");
-  await page.locator("#start-lesson").waitFor();
-  await toTop();
-  assert.equal(await page.locator(".simpler[open]").count(), 0);
-});
-
-test("on a phone, a tool says what it will do, and stays active until it is put down", async (t) => {
-  const page = await stage.open(t, "#1~one-computer.at~1s.end", PHONE);
-  await standAt(page, 2);
-  const tap = async (name) => {
-    const { x, y } = await place(page, name);
-    await page.touchscreen.tap(x, y);
-  };
-  await tap("server-1");
-  const bar = page.getByRole("toolbar", { name: "Tools" });
-  await bar.getByRole("button", { name: "Kill" }).tap();
-  const held = page.locator(".hint.held");
-  await held.getByText("Tap a node to crash it").waitFor();
-  await componentIs(page, "server-1", "up"); // it was only selected
-  await held.getByRole("button", { name: "server-1" }).tap();
-  await componentIs(page, "server-1", "crashed");
-  assert.equal(await held.getByRole("button", { name: "server-1" }).count(), 0, "it is down already");
-  await tap("server-2");
-  await componentIs(page, "server-2", "crashed");
-  await held.getByRole("button", { name: "Cancel the tool" }).tap();
-  await held.waitFor({ state: "detached" });
-  await tap("server-3");
-  await page.getByRole("group", { name: "Actions" }).getByRole("button", { name: "Kill" }).waitFor();
-  await componentIs(page, "server-3", "up");
 });
 
 test("on a phone, a dial stands beside the task that speaks of it, and a finger hits its values", async (t) => {
@@ -170,16 +131,15 @@ test("two fingers zoom about the point between them", async (t) => {
 test("on a phone whose browser shows its bars, each component can be hit, and one view is seen at a time", async (t) => {
   const page = await stage.open(t, "#1~raft.at~2s.end", { ...PHONE, height: 664 });
   await standAt(page, 2);
-  await page.getByRole("toolbar", { name: "Tools" }).getByRole("button", { name: "Kill" }).tap();
   const { x, y } = await place(page, "server-3");
   await page.touchscreen.tap(x, y);
+  await page.locator(".direct-actions").getByRole("button", { name: "Kill" }).tap();
   await componentIs(page, "server-3", "crashed");
 
-  await page.getByRole("tab", { name: "Views" }).tap();
-  await page.locator(".pane-space-time").waitFor();
-  for (const [name, pane] of [["Charts", "charts"], ["Trace", "trace"], ["Trace", "trace"]]) {
-    await page.locator(".dock > .views").getByRole("button", { name }).tap();
+  for (const [tab, pane] of [["events", "space-time"], ["charts", "charts"], ["events", "trace"]]) {
+    await useTool(page, tab, `#view-${pane}`);
     await page.locator(`.pane-${pane}`).waitFor();
-    assert.equal(await page.locator(".pane").count(), 1, name);
+    assert.equal(await page.locator(".pane").count(), 1, pane);
+    await page.locator(".pane header > .icon").tap();
   }
 });

@@ -161,7 +161,7 @@ test("Build your own opens in the frame of Play, and a drawn architecture can be
   await button(page, "Edit").click();
   await page.getByRole("button", { name: "Servers behind a load balancer" }).click();
   await page.locator(".health").getByText("requests that succeed").waitFor();
-  assert.equal(await page.locator(".toolbar, .state-view, .side").count(), 0);
+  assert.equal(await page.locator(".toolbar, .state-view, .drawer").count(), 0);
   await button(page, "Play mode").click();
   await button(page, "Add server").click();
   await answer(page, "You added server-5.");

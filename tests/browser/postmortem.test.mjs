@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { openTools, useTool } from "./frame.mjs";
 import { reported } from "./analysis.mjs";
-import { click, componentIs, notice, openTools, pause, place, standAt, sticksOut } from "./gestures.mjs";
+import { click, componentIs, notice, pause, place, standAt, sticksOut } from "./gestures.mjs";
 import { screenshot, setUp, wrong } from "./harness.mjs";
 import { computed } from "./progress.mjs";
 
@@ -53,7 +54,7 @@ test("paste, break, fix and a before-and-after report take at most 12 actions", 
     () => button(page, "→ stripe").click(),
     () => type(page.locator(".selection").getByLabel("Timeout").first(), "200ms"),
     () => page.locator(".selection").getByLabel("Ignore failures").check(),
-    () => page.locator("#compare").click(),
+    () => useTool(page, "experiment", "#compare"),
     () => page.locator("#report").click().then(() => reported(page)),
     save,
   ];

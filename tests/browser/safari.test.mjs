@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
+import { useTool } from "./frame.mjs";
 import { setUp } from "./harness.mjs";
 
 const ROOT = new URL("../../", import.meta.url);
@@ -23,7 +24,7 @@ for (const [rule, fault] of Object.entries(STYLE_FAULTS)) {
 
 test("the file picker allows every extension", async (t) => {
   const page = await stage.open(t);
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   assert.equal(await page.locator('input[type="file"]').getAttribute("accept"), null);
 });
 

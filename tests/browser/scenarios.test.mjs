@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openScenario } from "./frame.mjs";
 import { sampledInDevelopment } from "./dist.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { sampledScenarios } from "./sample.mjs";
@@ -23,7 +24,7 @@ const colours = (page) =>
 const hidden = (page) =>
   page.evaluate(() => {
     const canvas = document.querySelector(".stage canvas").getBoundingClientRect();
-    const top = document.querySelector(".toolbar").getBoundingClientRect().bottom;
+    const top = document.querySelector(".stage").getBoundingClientRect().top;
     const parts = [...document.querySelectorAll("[aria-label=Nodes] button")];
     if (parts.length === 0) throw new Error("no nodes found");
     const out = parts.filter((part) => {
@@ -39,7 +40,7 @@ test("every scenario runs for three seconds and is all there, on a desk and on a
   assert(names.length >= 8, `${names.length} scenarios in the list`);
   for (const name of sampledInDevelopment(names, 3)) {
     await page.setViewportSize({ width: 1440, height: 900 });
-    await page.locator("#scenario").selectOption(name);
+    await openScenario(page, name);
     await page.waitForFunction(() => parseFloat(document.querySelector("#clock").textContent) < 3);
     await page.locator("#speed").selectOption("5×");
     await clockPasses(page, 3);

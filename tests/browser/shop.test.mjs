@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
+import { openTools, useTool } from "./frame.mjs";
 import { reported } from "./analysis.mjs";
-import { click, componentIs, openTools, standAt } from "./gestures.mjs";
+import { click, componentIs, standAt } from "./gestures.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { LONG_ONLY } from "./sample.mjs";
 
@@ -51,7 +52,7 @@ test("slow payments hold up browsing, a bulkhead fixes it, and the report says w
   await editor.getByLabel("Further calls that wait").evaluate(async (field) => {
     while (field.value !== "0") await new Promise(requestAnimationFrame);
   });
-  await page.locator("#compare").click();
+  await useTool(page, "experiment", "#compare");
   await page.locator("#report").click();
   await reported(page);
   const [file] = await Promise.all([page.waitForEvent("download", { timeout: 120_000 }), page.locator("#report-html").click()]);

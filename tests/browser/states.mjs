@@ -1,7 +1,8 @@
 // The states that the page can be in: what every state must hold (axe.test.mjs, language.test.mjs) and what `make words` looks
 // through. A state is a name, a link and what leads to it; by nothing that depends on the language.
 
-import { openTools, standAt } from "./gestures.mjs";
+import { openTab, useTool } from "./frame.mjs";
+import { standAt } from "./gestures.mjs";
 
 const dialog = async (page, opens) => {
   await opens(page);
@@ -20,13 +21,10 @@ export const STATES = [
     await page.getByRole("menu").waitFor();
   }],
   ["the palette", "#1~chat.at~3s.end", async (page) => {
-    await page.locator("#add").click();
+    await useTool(page, "experiment", "#add");
     await page.getByRole("menu").waitFor();
   }],
-  ["the page's menu", "#1~chat.at~3s.end", async (page) => {
-    await page.locator("#more").click();
-    await page.getByRole("menu").waitFor();
-  }],
+  ...["events", "charts", "settings", "experiment"].map((tab) => [`the drawer's ${tab}`, "#1~chat.at~3s.end", (page) => openTab(page, tab)]),
   ["the keys", "#1~chat.at~3s.end", (page) => dialog(page, () => page.locator(".stage canvas").press("?"))],
   ["the share dialog", "#1~chat.at~3s.end", (page) => dialog(page, () => page.locator("#share").click())],
   ["a figure for an article", "#1~chat.at~3s.end", async (page) => {
@@ -44,16 +42,16 @@ export const STATES = [
   ["trace and charts", "#1~raft.at~4s.view~trace.view~charts.end", view("charts")],
   ["a broken promise", BROKEN, async (page) => {
     await page.locator("#verdict.broken").waitFor();
-    await page.locator("#promises").click();
+    await openTab(page, "experiment");
     await page.locator(".promises .ways button").first().waitFor();
   }],
   ["an editor that is empty", "", async (page) => {
-    await page.locator("#new").click();
+    await useTool(page, "settings", "#edit");
     await page.locator("#editor .cards button").nth(-2).click();
     await page.locator("#editor input[type=search]").waitFor();
   }],
   ["an editor", "", async (page) => {
-    await page.locator("#new").click();
+    await useTool(page, "settings", "#edit");
     await page.locator("#editor .cards button").nth(2).click();
     await page.locator("#editor .item", { hasText: "consumers" }).first().click();
     await page.locator('[data-at="groups[2].count"]').fill("many");
@@ -61,9 +59,7 @@ export const STATES = [
     await page.locator(".troubles").waitFor();
   }],
   ["a lecture", "#1~chat.step~2.end", async (page) => {
-    await openTools(page);
-    await page.locator("#start-lesson").click();
-    await page.locator("#lecture").click();
+    await useTool(page, "settings", "#lecture");
     await page.locator(".page.lecture").waitFor();
   }],
   ["a guided step", "#1~chat.step~2.end", async (page) => {

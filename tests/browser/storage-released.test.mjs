@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { openScenario } from "./frame.mjs";
 import { component } from "./gestures.mjs";
 import { setUp, started } from "./harness.mjs";
 
@@ -23,7 +24,7 @@ test("the run, the draft and the progress of version 0.6 are read", async (t) =>
   await component(page, "cache-1").waitFor({ state: "attached" });
   assert.equal(await page.getByText(/differ/).count(), 0);
 
-  await page.locator("#scenario").selectOption("chat");
+  await openScenario(page, "chat");
   await button("Lesson").click();
   assert.deepEqual(await page.evaluate(() => JSON.parse(localStorage.getItem("faultline.steps"))), { chat: [5] });
   await button("Build your own").click();

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openScenario, useTool } from "./frame.mjs";
 import { setUp, started } from "./harness.mjs";
 import { clock, componentIs, seldom, standAt } from "./gestures.mjs";
 
@@ -12,12 +13,12 @@ const resumeCard = (page) => page.getByRole("button", { name: "Continue your cur
 const stored = (page, key) => page.evaluate((key) => localStorage.getItem(key), key);
 
 async function beginDraft(page, title) {
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   await page.getByRole("button", { name: "Empty canvas" }).click();
   await page.getByRole("button", { name: "Back to the scenario" }).click();
   await titleField(page).fill(title);
   await titleField(page).press("Tab");
-  await page.locator("#scenario option:checked", { hasText: title }).waitFor({ state: "attached" });
+  await page.locator("#scenario", { hasText: title }).waitFor({ state: "attached" });
 }
 
 /** Opens another tab that shares the first one's local storage. */
@@ -36,17 +37,17 @@ test("a draft survives closing its tab, and other tabs do not erase it", async (
   assert.match(await stored(idle, "faultline.draft"), /My draft/, "saved before the tab closes");
   await author.close();
 
-  await idle.locator("#scenario").selectOption("raft");
+  await openScenario(idle, "raft");
   await idle.reload();
   await started(idle);
 
   // This tab was open before the draft existed.
-  await older.locator("#new").click();
+  await useTool(older, "settings", "#edit");
   await resumeCard(older).getByText("My draft").waitFor();
   await older.close();
 
   const later = await newTab(idle);
-  await later.locator("#new").click();
+  await useTool(later, "settings", "#edit");
   await resumeCard(later).click();
   assert.equal(await titleField(later).inputValue(), "My draft");
 });
@@ -77,7 +78,7 @@ test("values stored by version 0.1 are read", async (t) => {
 
   assert.equal(await stored(page, "faultline.draft"), draft);
   assert.equal(await page.evaluate(() => sessionStorage.getItem("faultline.draft")), null);
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   await resumeCard(page).getByText("Old draft").waitFor();
   await page.getByRole("button", { name: "Set aside" }).waitFor();
 });
@@ -90,11 +91,11 @@ test("damaged values do not stop the app", async (t) => {
   });
   await page.reload();
   await started(page);
-  await page.locator("#start-lesson").click();
+  await page.locator("#mode").click();
   await page.locator(".step-picker select").selectOption({ index: 5 });
   await page.waitForFunction(() => localStorage.getItem("faultline.steps") === '{"chat":[5]}');
   // The editor opens the unreadable draft as a document with an error.
-  await page.locator("#new").click();
+  await useTool(page, "settings", "#edit");
   await page.locator("#editor .troubles").waitFor();
 });
 

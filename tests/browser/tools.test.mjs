@@ -1,42 +1,13 @@
-// Tools of the toolbar: with a real pointer, one after another.
+// Faults and views, with a real pointer.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openTab, useTool } from "./frame.mjs";
 import { setUp } from "./harness.mjs";
-import { click, clock, componentIs, place, spot } from "./gestures.mjs";
+import { click, clock, componentIs, logged, place } from "./gestures.mjs";
 import { openWithTasks } from "./task-lesson.mjs";
 
 const stage = await setUp();
-
-test("another tool is taken while something is selected, and does what it says", async (t) => {
-  const page = await stage.open(t, "#1~election.at~1s.end", { width: 1440, height: 900 });
-  const bar = page.getByRole("toolbar", { name: "Tools" });
-  const canvas = await page.locator(".stage canvas").boundingBox();
-  const clickNode = async () => {
-    const { x, y } = await spot(page, "node-2");
-    await page.mouse.click(canvas.x + x, canvas.y + y);
-  };
-  await bar.getByRole("button", { name: "Kill" }).click();
-  await clickNode();
-  await page.getByRole("button", { name: "node-2, crashed" }).waitFor({ state: "attached" });
-  await bar.getByRole("button", { name: "Restart" }).click();
-  await bar.getByRole("button", { name: "Restart", pressed: true }).waitFor();
-  await clickNode();
-  await page.getByRole("button", { name: "node-2, crashed" }).waitFor({ state: "detached" });
-});
-
-const tool = (page, name) => page.getByRole("toolbar", { name: "Tools" }).getByRole("button", { name: new RegExp(`^${name}( tool)?$`) });
-
-test("a tool stays active until Escape", async (t) => {
-  const page = await stage.open(t, "#1~raft.at~1s.end", { width: 1440, height: 900 });
-  await tool(page, "Kill").click();
-  for (const name of ["server-1", "server-2"]) {
-    await click(page, name);
-    await componentIs(page, name, "crashed");
-  }
-  await page.keyboard.press("Escape");
-  await page.getByRole("button", { name: "Select", pressed: true }).waitFor();
-});
 
 test("a dragged line partitions the network, and a click on it heals it", async (t) => {
   const page = await stage.open(t, "#1~election.at~1s.end", { width: 1440, height: 900 });
@@ -44,7 +15,8 @@ test("a dragged line partitions the network, and a click on it heals it", async 
   const [a, b] = [await place(page, "node-1"), await place(page, "node-2")];
   const y = (a.y + b.y) / 2;
   const state = () => page.locator(".state-view li", { hasText: "across the partition" });
-  await tool(page, "Partition").click();
+  await useTool(page, "experiment", ":text('Draw a partition')");
+  await openTab(page, "inspect");
   await page.mouse.move(canvas.x + 10, y);
   await page.mouse.down();
   await page.mouse.move(canvas.x + canvas.width - 10, y, { steps: 4 });
@@ -65,6 +37,7 @@ test("an embed shows the state view, offers Kill and Restart on a click, and sto
   const actions = page.getByRole("group", { name: "Actions" });
   await actions.getByRole("button", { name: "Kill" }).click();
   await componentIs(page, "server-3", "crashed");
+  await click(page, "server-3");
   await actions.getByRole("button", { name: "Restart" }).click();
   await page.getByRole("button", { name: "server-3, crashed" }).waitFor({ state: "detached" });
 });
@@ -78,7 +51,8 @@ test("an embed loops over an interval", async (t) => {
 
 test("the embed dialog sets the view, the end and the loop", async (t) => {
   const page = await stage.open(t, "#1~raft.at~2s.end", { width: 1440, height: 900 });
-  await page.locator("#embed").click();
+  await page.locator("#share").click();
+  await page.locator(".destinations input").nth(1).check();
   assert.match(await page.locator("#embedding").inputValue(), /view~state/);
   await page.locator("#film-to").fill("4.5");
   await page.locator("#film-to").blur();
@@ -95,10 +69,11 @@ test("Show me says at once what it is waiting for", async (t) => {
 
 test("recent events are listed, and a selected node has one row of actions in sight", async (t) => {
   const page = await stage.open(t, "#1~raft.kill~server-2~1s.at~1100ms.end", { width: 1440, height: 900 });
-  await page.locator(".latest li", { hasText: "server-2" }).first().waitFor();
+  await logged(page, "server-2");
+  await openTab(page, "inspect");
   await click(page, "server-1");
   await page.locator("#inspector").waitFor();
   const boxes = await page.locator(".actions > *").evaluateAll((all) => all.map((one) => one.getBoundingClientRect()));
-  const side = await page.locator(".side").boundingBox();
+  const side = await page.locator(".drawer").boundingBox();
   assert.ok(boxes.length >= 4 && boxes.every(({ top, bottom }) => Math.abs(top - boxes[0].top) < 8 && bottom <= side.y + side.height));
 });

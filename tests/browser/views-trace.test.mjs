@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openTab, useTool } from "./frame.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { clock, picture, settled, standAt, sticksOut } from "./gestures.mjs";
 
@@ -31,6 +32,7 @@ test("the trace opens by key and by button, and a click on a row tells what the 
   await standAt(page, 3);
   await page.locator(".stage canvas").press("3");
   await view(page, "Trace").locator("canvas").waitFor();
+  await openTab(page, "events");
   assert.equal(await page.locator("#view-trace").getAttribute("aria-pressed"), "true");
   const row = rows(page).filter({ hasText: / Append #/ }).first();
   await row.waitFor({ state: "attached" });
@@ -91,7 +93,7 @@ test("an instant that is pointed at in a chart shows in the diagram, and a click
 test("anything that is measured can be plotted, and no more than six at once", async (t) => {
   const page = await stage.open(t);
   await standAt(page, 4);
-  await page.locator("#view-charts").click();
+  await useTool(page, "charts", "#view-charts");
   const picks = view(page, "Charts").getByRole("list", { name: "Metrics to plot" }).getByRole("button");
   const pressed = picks.and(page.locator("[aria-pressed=true]"));
   await picks.filter({ hasText: "losses by reason" }).click();

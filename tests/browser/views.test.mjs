@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openTab } from "./frame.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { clock, later, notice, picture, settled, standAt, sticksOut } from "./gestures.mjs";
 
@@ -25,6 +26,7 @@ test("the diagram opens by key and by button, and a click on a message tells wha
   await standAt(page, 3);
   await page.keyboard.press("1");
   await diagram(page).locator("canvas").waitFor();
+  await openTab(page, "events");
   assert.equal(await page.locator("#view-space-time").getAttribute("aria-pressed"), "true");
   const message = messages(page).filter({ hasText: "AppendEntries" }).nth(3);
   const { x, y, toX, toY } = await drawn(page, message);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
+import { openTab, showsScenario } from "./frame.mjs";
 import { setUp } from "./harness.mjs";
 import { BINARY } from "./binary.mjs";
 
@@ -26,12 +27,14 @@ test("a term shows its definition on hover, focus and tap", async (t) => {
 
 test("a tap on a parameter's name explains it and leaves its value alone", async (t) => {
   const page = await stage.open(t, "#1~raft.at~1s.end", { width: 1440, height: 900 });
-  const field = page.locator(".side .field", { hasText: "Pre-vote" });
+  await openTab(page, "settings");
+  const field = page.locator(".drawer .field", { hasText: "Pre-vote" });
   await field.locator(".term").click();
   assert.match(await shown(field.locator(".term")), /candidate|election/i);
   assert.equal(await field.getByRole("checkbox").isChecked(), true);
-  await page.locator(".side .chart .term").first().focus();
-  assert.match(await shown(page.locator(".side .chart .term").first()), /latency/i);
+  await openTab(page, "charts");
+  await page.locator(".drawer .chart .term").first().focus();
+  assert.match(await shown(page.locator(".drawer .chart .term").first()), /latency/i);
 });
 
 test("the glossary links a term to its scenarios", async (t) => {
@@ -41,11 +44,11 @@ test("the glossary links a term to its scenarios", async (t) => {
 
 test("the picker opens the best match", async (t) => {
   const page = await stage.open(t, "#1~chat.at~1s.end", { width: 1440, height: 900 });
-  await page.locator("#search").click();
+  await page.locator("#scenario").click();
   await page.getByRole("dialog").getByRole("searchbox").fill("2pc");
   await page.locator(".found li:first-child", { hasText: "Two-phase commit" }).waitFor();
   await page.keyboard.press("Enter");
-  await page.waitForFunction(() => document.querySelector("#scenario").value === "two-phase-commit");
+  await showsScenario(page, "Two-phase commit");
 });
 
 test("the gallery ranks scenarios as the command line does", async (t) => {

@@ -3,6 +3,7 @@
 //   make bench ONLY=analysis
 
 import { execFileSync } from "node:child_process";
+import { useTool } from "../../tests/browser/frame.mjs";
 import { BINARY } from "../../tests/browser/binary.mjs";
 import { click, standAt } from "../../tests/browser/gestures.mjs";
 import { DIST, launch, started, visit } from "../../tests/browser/harness.mjs";
@@ -62,7 +63,7 @@ await page.locator("#editor").getByRole("button", { name: "Slow for 20 s" }).cli
 await click(page, "shop-api-1");
 await page.getByRole("button", { name: "Add a replica" }).click();
 await page.locator("#play[aria-label=Play]").click({ timeout: 1000 }).catch(() => {});
-await page.locator("#compare").click();
+await useTool(page, "experiment", "#compare");
 /** @type {number[]} */
 const figures = await page.evaluate(watch);
 const isPlaying = (await page.locator("#play").getAttribute("aria-label")) === "Pause";

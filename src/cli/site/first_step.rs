@@ -43,7 +43,7 @@ fn step_html(document: &Rc<Document>, index: usize) -> Option<String> {
     let model = guide(&player)?;
     let heading = match document.name == DEFAULT_SCENARIO && index == 0 {
         true => r#"<h1 class="tagline">See how distributed systems work, and how they fail</h1>"#.to_owned(),
-        false => format!("<h1>{}</h1>", Escaped(&document.title)),
+        false => format!(r#"<h1 class="unseen">{}</h1>"#, Escaped(&document.title)),
     };
     let dots: String =
         (0..steps.len()).map(|other| if other == index { r#"<i class="current"></i>"# } else { "<i></i>" }).collect();
@@ -58,6 +58,7 @@ fn step_html(document: &Rc<Document>, index: usize) -> Option<String> {
     Some(format!(
         include_str!("first_step.html"),
         heading = heading,
+        scenario = Escaped(&document.title),
         dots = dots,
         number = index + 1,
         count = steps.len(),

@@ -54,7 +54,9 @@ fn node(group: &Group) -> String {
     };
     // The name of a recorded process may contain anything.
     let escape = |c: char| if "\"#<>&`".contains(c) { format!("#{};", u32::from(c)) } else { c.to_string() };
-    let name: String = group.name.chars().map(escape).collect();
+    // A label must import under the same name.
+    let label = group.display_name.as_ref().filter(|label| super::words::slug(label) == group.name);
+    let name: String = label.unwrap_or(&group.name).chars().map(escape).collect();
     let has_count = group.count != 1 || kind == Some(Kind::Worker);
     let count = if has_count { format!("<br/>×{}", group.count) } else { String::new() };
     format!("{opening}\"{name}{count}\"{closing}:::{}", group.kind)

@@ -135,9 +135,13 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
     for (index, group) in clients.into_iter().chain(others) {
         let mut fields = new_group(&group.name, group.kind.preset());
         path::set(&mut fields, "count", group.count.to_tree());
-        // A name has only ASCII letters.
-        if group.title.contains(|c: char| c.is_alphabetic() && !c.is_ascii()) {
-            path::set(&mut fields, "title", title(&group.title));
+        let label = words::display_name(&group.title, &group.name);
+        // Two things must not look the same.
+        let is_shared = design.used_groups().any(|(other, its)| {
+            other != index && (its.name == label || words::display_name(&its.title, &its.name) == label)
+        });
+        if !is_shared && !guesses.regions.contains(&label) {
+            path::set(&mut fields, "display_name", text(&label));
         }
         for region in &group.regions {
             path::push(&mut fields, "zones", text(&guesses.regions[*region]));

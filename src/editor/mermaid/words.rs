@@ -90,6 +90,18 @@ pub fn slug(text: &str) -> String {
     name
 }
 
+/// Returns a node's title as its author wrote it, without its count and its details. That is the group's name instead if
+/// the group was named after something else, as merged copies are.
+pub fn display_name(title: &str, name: &str) -> String {
+    let label = rewrite(title, r"(?s)([(（×]|:\d| x\d+$).*", "");
+    let words: Vec<&str> = label.split_whitespace().collect();
+    let without_count = words.iter().skip_while(|word| starts_with_digit(word) && words.len() > 1);
+    let label = without_count.copied().collect::<Vec<_>>().join(" ");
+    let own_name = slug(&label);
+    let is_its_own = own_name == name || own_name.is_empty() && label.contains(char::is_alphabetic);
+    if is_its_own && label.chars().count() <= crate::scenario::MAX_DISPLAY_NAME_CHARS { label } else { name.to_owned() }
+}
+
 /// Makes a name from the first text that gives a new one, or else numbers the first. Adds it to `taken`.
 pub fn unique_name(texts: &[&str], taken: &mut Vec<String>) -> String {
     let slugs: Vec<String> = texts.iter().map(|text| slug(text)).filter(|slug| !slug.is_empty()).collect();

@@ -94,6 +94,10 @@ pub enum Action {
     Show(usize),
     /// Closes the notice with this ID.
     Dismiss(u64),
+    /// Opens or closes the drawer of tools.
+    Tools(bool),
+    /// Shows the groups that a step or a playground hides, or hides them again.
+    ShowHidden(bool),
     /// Shows a notice.
     Tell(Severity, String),
     /// Sets the scenario parameter with this index.
@@ -161,7 +165,7 @@ pub enum FaultAction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum GuideAction {
-    /// Shows only what the step needs (`true`), or all controls.
+    /// Shows only what the step needs (`true`), or the whole run.
     Focus(bool),
     /// Predicts the answer with this index.
     Answer(usize),
@@ -177,10 +181,14 @@ pub enum GuideAction {
     ShowFailedSeed,
     /// Shows only the step's state panel with this index, or all of them.
     OnlyPanel(Option<usize>),
-    /// Shows all controls, and ends the step but keeps its run. `Focus(true)` starts that step again.
+    /// Ends the step but keeps its run. `Focus(true)` starts that step again.
     Leave,
-    /// Like [`GuideAction::Leave`], but into Play with its tools closed.
+    /// Like [`GuideAction::Leave`], but into Play.
     Play,
+    /// Enters Play with a new run of the playground.
+    Playground,
+    /// Enters Play with a new run of the whole scenario.
+    WholeScenario,
 }
 
 /// An action on the comparison. While there is one, a parameter or an edit changes the current run from its start, and

@@ -30,19 +30,19 @@ impl Player {
         self.timeline.document().code.is_some()
     }
 
-    /// Makes scenarios with code open in the workspace, unless this one came from a link to a view that it lacks.
+    /// Makes scenarios with code open in the workspace.
     #[cfg(target_arch = "wasm32")]
     pub(crate) fn offer_workspace(&mut self) {
-        self.workspace.is_focused = !self.has_code() || self.views().is_empty();
+        self.workspace.is_focused = true;
     }
 
-    /// Returns whether the page shows the code workspace. Editing the scenario and comparing need all controls.
+    /// Returns whether the page shows the code workspace. Editing the scenario and comparing set it aside.
     pub(crate) fn is_coding(&self) -> bool {
         let needs_other_screen = self.baseline.is_some() || self.editor().is_some() || self.is_guided();
         self.workspace.is_focused && self.has_code() && !needs_other_screen
     }
 
-    /// Returns whether the code is shown. With all controls, it takes the place of the lesson unless there is one.
+    /// Returns whether the code is shown. It stays beside a comparison.
     #[cfg(target_arch = "wasm32")]
     pub(crate) fn has_code_panel(&self) -> bool {
         self.is_coding() || self.has_code() && self.timeline.document().lesson.is_none() && self.editor().is_none()

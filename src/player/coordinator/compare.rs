@@ -26,12 +26,19 @@ impl Player {
             CompareAction::Lesson => self.compare_lesson_step(),
             CompareAction::Repeat => self.repeat_comparison(),
         }
+        self.sync();
     }
 
     pub(in crate::player) fn pin(&mut self, pinned: Option<&BaselineRun>) {
         match pinned.map(Baseline::new).transpose() {
             Ok(baseline) => self.baseline = baseline.map(Box::new),
             Err(problem) => self.notices.warn(problem.to_string()),
+        }
+        if let Some(baseline) = &mut self.baseline {
+            self.tools.is_open = true;
+            if self.timeline.playground().is_some() {
+                baseline.mark_as_playground();
+            }
         }
         self.share_snapshot_budget();
         self.advance_baseline();
@@ -103,7 +110,12 @@ impl Player {
     /// Replaces the current run with another of the same scenario, at the same time.
     fn rerun(&mut self, run: BaselineRun) {
         match build_timeline(run) {
-            Ok(timeline) => self.continue_with(timeline),
+            Ok(mut timeline) => {
+                if self.timeline.playground().is_some() {
+                    timeline.mark_as_playground();
+                }
+                self.continue_with(timeline);
+            }
             Err(problem) => self.notices.warn(problem.to_string()),
         }
         self.state.is_modified = true;

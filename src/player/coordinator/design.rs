@@ -124,8 +124,13 @@ impl Player {
 
     fn node_near(&self, at: Point, except_group: Option<&str>) -> Option<NodeId> {
         let nodes = self.timeline.run().world.nodes().filter(|(id, _)| self.group_of(*id) != except_group);
-        let distances = nodes.filter_map(|(id, _)| Some((id, self.node_position(id)?.distance(at))));
-        distances.filter(|(_, distance)| *distance <= DROP_RADIUS).min_by(|a, b| a.1.total_cmp(&b.1)).map(|(id, _)| id)
+        let distances = nodes.filter_map(|(id, node)| {
+            let center = self.node_position(id)?;
+            let half = self.viewport.half_size(node);
+            let is_inside = (at.x - center.x).abs() <= half.x && (at.y - center.y).abs() <= half.y;
+            (is_inside || center.distance(at) <= DROP_RADIUS).then_some((id, center.distance(at)))
+        });
+        distances.min_by(|a, b| a.1.total_cmp(&b.1)).map(|(id, _)| id)
     }
 
     fn group_positions(&self) -> Vec<(String, Position)> {

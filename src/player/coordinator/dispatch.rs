@@ -105,7 +105,15 @@ impl Player {
             Action::MoveGroup(node, to) => self.viewport.move_group(node, to, world),
             Action::Wire(from) => self.viewport.set_wire(from),
             Action::WireTo(x, y) => self.viewport.move_wire(x, y),
-            Action::Arrange(layout) => self.viewport.arrange(layout, world),
+            Action::Arrange(layout) => {
+                self.viewport.arrange(layout, world);
+                self.sync();
+            }
+            Action::Tools(is_open) => self.tools.is_open = is_open,
+            Action::ShowHidden(is_shown) => {
+                self.tools.shows_hidden = is_shown;
+                self.sync();
+            }
             Action::Light(kind) => self.viewport.highlight_kind(kind, world),
             Action::Shine(nodes) => self.viewport.highlight(nodes),
             Action::Reveal(templates) => self.viewport.show_only(templates),
@@ -285,6 +293,7 @@ impl Player {
     }
 
     fn dispatch_view(&mut self, action: ViewAction) {
+        self.tools.is_open |= matches!(action, ViewAction::Open(_) | ViewAction::Only(_));
         if let Some(change) = self.views.apply(action, &self.timeline, self.viewport.selection(), &mut self.notices) {
             self.reschedule(&change);
         }
@@ -314,6 +323,7 @@ impl Player {
             self.viewport.set_wire(None);
             self.viewport.restore_positions(self.timeline.document(), &self.timeline.run().world);
         }
+        self.sync();
         self.select_added(edit, &old_document);
     }
 

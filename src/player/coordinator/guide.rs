@@ -33,9 +33,12 @@ impl Player {
         self.timeline.step_of_lesson()
     }
 
-    /// Returns whether the page shows only what the open step needs. Editing and comparing need all controls.
+    /// Returns whether the page shows only what the open step needs. Editing and comparing set the step aside.
     pub fn is_guided(&self) -> bool {
-        self.mode == Mode::Lesson && self.guided_step().is_some() && self.baseline.is_none() && self.editor().is_none()
+        self.mode == Mode::Interactive
+            && self.guided_step().is_some()
+            && self.baseline.is_none()
+            && self.editor().is_none()
     }
 
     /// Returns what the open step shows, if the page shows nothing else.
@@ -66,6 +69,19 @@ impl Player {
 
     pub(in crate::player) fn guide(&self) -> &Guide {
         &self.guide
+    }
+
+    /// Returns the index of the answer that the reader has predicted.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn guess(&self) -> Option<usize> {
+        self.guide.attempt.guess
+    }
+
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn restore_guess(&mut self, index: usize) {
+        if self.guided_step().is_some_and(|step| index < step.answers.len()) {
+            self.guide.attempt.guess = Some(index);
+        }
     }
 
     /// Returns the indices of the guided steps that the reader has finished since opening the lesson.
@@ -107,12 +123,11 @@ impl Player {
     }
 
     /// Starts the lesson if the link that opened this player names only a scenario, or only one of its steps.
-    /// A reader who prefers all controls gets the lesson only from a link to a step. A scenario without a lesson opens in
-    /// Play, with its tools open for that reader.
+    /// With `prefers_all_controls`, only a link to a step starts it. Without, a scenario that has no lesson opens in Play.
     pub fn offer_lesson(&mut self, prefers_all_controls: bool) {
         if self.is_pristine && !self.timeline.document().guided_steps().is_empty() {
-            self.mode = if prefers_all_controls && !self.has_step_link { Mode::Tools } else { Mode::Lesson };
-            if self.mode == Mode::Lesson {
+            self.mode = if prefers_all_controls && !self.has_step_link { Mode::Watching } else { Mode::Interactive };
+            if self.mode == Mode::Interactive {
                 self.enter_step(self.lesson.step(), None, &[]);
             }
         } else if self.is_pristine && !prefers_all_controls {
@@ -125,7 +140,7 @@ impl Player {
         let has_view = |name: &str| display.views.iter().any(|view| view == name);
         if has_view(GUIDED_VIEW) || has_view(LESSON_VIEW) {
             self.timeline.observe_step(self.lesson.step());
-            self.mode = if has_view(GUIDED_VIEW) { Mode::Lesson } else { Mode::Tools };
+            self.mode = if has_view(GUIDED_VIEW) { Mode::Interactive } else { Mode::Watching };
             if display.speed.is_none() {
                 self.dispatch_story(StoryAction::AutoSpeed);
             }
@@ -137,8 +152,13 @@ impl Player {
 
     /// Returns the name under which a link marks the run as that of Play, or as the experiment of its step.
     pub(super) fn mode_view_name(&self) -> Option<&'static str> {
-        if self.has_play_frame() {
-            return Some(if self.timeline.playground().is_some() { PLAYGROUND_VIEW } else { PLAY_VIEW });
+        if self.timeline.playground().is_some() {
+            return Some(PLAYGROUND_VIEW);
+        }
+        // The name also says in which units the moved nodes are.
+        let is_step = self.guided_step().is_some() && !self.has_play_frame();
+        if !is_step && self.viewport.are_moved_on_board().unwrap_or(self.has_play_frame()) {
+            return Some(PLAY_VIEW);
         }
         self.guided_step().map(|_| if self.is_guided() { GUIDED_VIEW } else { LESSON_VIEW })
     }
@@ -158,9 +178,7 @@ impl Player {
             self.previous_run = Some(self.save_run());
         }
         let is_holding = step.starts_paused() || self.view().reduced_motion || start.pause_at == Some(step.start());
-        if self.is_in_play() {
-            self.mode = Mode::Lesson;
-        }
+        self.tools.shows_hidden = false;
         self.baseline = None;
         self.is_pristine = false;
         self.install_timeline(start.timeline);
@@ -204,7 +222,7 @@ impl Player {
         let step = self.guided_step().cloned();
         match (action, step) {
             (GuideAction::Focus(is_focused), step) => {
-                self.mode = if is_focused { Mode::Lesson } else { Mode::Tools };
+                self.mode = if is_focused { Mode::Interactive } else { Mode::Watching };
                 if is_focused {
                     self.pin(None);
                     if step.is_none() {
@@ -214,11 +232,13 @@ impl Player {
                 self.sync();
             }
             (GuideAction::Leave, _) => {
-                self.mode = Mode::Tools;
+                self.mode = Mode::Watching;
                 self.leave_step();
             }
             (GuideAction::Play, Some(_)) if self.timeline.document().playground.is_some() => self.start_playground(),
             (GuideAction::Play, _) => self.enter_play(),
+            (GuideAction::Playground, _) => self.start_playground(),
+            (GuideAction::WholeScenario, _) => self.start_play(),
             (GuideAction::OnlyPanel(index), _) => {
                 self.guide.only_panel = index.filter(|index| *index < self.step_panels().len());
             }
@@ -364,8 +384,7 @@ impl Player {
     }
 
     pub(in crate::player) fn templates_of(&self, groups: &[String]) -> Vec<u32> {
-        let named = self.timeline.run().groups().filter(|(_, group)| groups.contains(&group.name));
-        named.map(|(template, _)| template.raw()).collect()
+        crate::player::parts::templates_of(self.timeline.run(), groups)
     }
 
     /// Brings the lesson's state and the canvas in line with the run and the mode.
@@ -383,12 +402,17 @@ impl Player {
         if self.is_guided() && self.timeline.run().experiment().is_some_and(is_planned) {
             self.state.announcer.skip_violations(&self.timeline);
         }
-        if self.is_in_play() {
-            let focus = self.focus_of_play();
-            self.viewport.show_play(&self.timeline, focus);
-        } else {
-            self.viewport.set_focus(self.focus_of_step().unwrap_or_default());
+        let mut focus = self.authored_focus();
+        if self.tools.shows_hidden {
+            focus = Focus { respaces: true, is_step: focus.is_step, allows_board: true, ..Focus::default() };
         }
+        focus.openings = self.openings();
+        self.viewport.set_focus(focus);
+        self.viewport.choose_panel(&self.timeline, self.has_play_frame());
+    }
+
+    pub(super) fn authored_focus(&self) -> Focus {
+        self.focus_of_step().unwrap_or_else(|| self.viewport.focus_of_run(&self.timeline))
     }
 
     fn focus_of_step(&self) -> Option<Focus> {

@@ -21,6 +21,7 @@ mod share_step;
 mod story;
 #[cfg(any(target_arch = "wasm32", test))]
 mod takeover;
+mod tools;
 mod versions;
 
 pub use guide::StepPhase;
@@ -75,6 +76,7 @@ pub struct Player {
     lesson: LessonProgress,
     pub(super) guide: Guide,
     pub(super) mode: Mode,
+    tools: tools::Tools,
     pub(super) play: Play,
     pub(super) narrator: Narrator,
     workspace: Workspace,
@@ -272,7 +274,7 @@ impl Player {
     /// Draws a linked view at a size in CSS pixels.
     pub fn draw_view(&mut self, kind: ViewKind, size: (f32, f32), list: &mut DisplayList) {
         match (kind, &mut self.baseline) {
-            (ViewKind::Pinned, Some(baseline)) => baseline.draw(size, self.viewport.view(), &self.state.playback, list),
+            (ViewKind::Pinned, Some(baseline)) => baseline.draw(size, &self.viewport, &self.state.playback, list),
             (ViewKind::Charts, Some(baseline)) => {
                 self.views.draw_charts(size, &self.timeline, Some(baseline.timeline()), &self.state.playback, list);
             }
@@ -287,7 +289,9 @@ impl Player {
     /// Returns the panels of the state view at the cursor, most important first.
     pub fn state_view(&self) -> Vec<Panel> {
         if !self.is_guided() {
-            return self.visible_panels();
+            let mut panels = self.visible_panels();
+            self.viewport.drop_shown(&mut panels);
+            return panels;
         }
         let panels = self.step_panels().into_iter().enumerate();
         panels
@@ -489,7 +493,11 @@ impl Player {
             &self.lesson,
             &self.state.bookmarks,
         );
-        let views = display.views.into_iter().chain(self.mode_view_name().map(str::to_owned)).collect();
+        let mut views = display.views.clone();
+        views.extend(self.mode_view_name().map(str::to_owned));
+        if self.has_tools() {
+            views.push(link::TOOLS_VIEW.to_owned());
+        }
         ViewState { pinned: self.pinned().map(link::BaselineRun::from_timeline), views, ..display }
     }
 
@@ -577,9 +585,6 @@ impl Player {
     /// Hides and stacks groups, by template index, in the image that is drawn next.
     #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn focus_image(&mut self, hidden: Vec<u32>, stacked: Vec<u32>) {
-        if self.is_in_play() && hidden.is_empty() && stacked.is_empty() {
-            return;
-        }
         self.viewport.focus(hidden, stacked);
     }
 

@@ -196,6 +196,7 @@ impl Player {
         player.restore_request(&link.shown, moment.cursor.at);
         player.is_pristine = link::is_initial_state(moment, &ViewState { step: None, ..link.shown.clone() });
         player.has_step_link = link.shown.step.is_some();
+        player.restore_tools(&link.shown);
         for note in &link.notes {
             player.notices.info(note);
         }
@@ -225,6 +226,7 @@ impl Player {
             lesson: LessonProgress::default(),
             guide: Guide::default(),
             mode: Default::default(),
+            tools: Default::default(),
             play: Default::default(),
             narrator: Default::default(),
             workspace: Workspace::default(),

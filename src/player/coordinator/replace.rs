@@ -17,12 +17,14 @@ impl Player {
     pub fn replace_with(&mut self, player: Player) {
         let previous = std::mem::replace(self, player);
         self.editor = previous.editor;
+        self.editor.close_unless(self.timeline.document());
         self.clip = previous.clip;
         self.clock = previous.clock;
         self.workspace.is_focused = previous.workspace.is_focused;
         self.views.inherit_open(previous.views);
         self.viewport.inherit_canvas(&previous.viewport, &self.timeline.run().world);
         self.inherit_mode(previous.mode);
+        self.inherit_tools(previous.tools);
     }
 
     /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible
@@ -66,7 +68,7 @@ impl Player {
             Ok(player) => player,
             Err(problem) => return self.notices.warn(problem.to_string()),
         };
-        // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
+        // Keep the last run that the user changed.
         let previous = if self.state.is_modified { Some(self.save_run()) } else { self.previous_run.take() };
         let is_guided = self.is_guided() || self.is_coding();
         let is_in_play = self.is_in_play();
@@ -88,7 +90,17 @@ impl Player {
             return self.dispatch_guide(GuideAction::Again);
         }
         if self.has_play_frame() {
-            return if self.timeline.playground().is_some() { self.start_playground() } else { self.start_play() };
+            let previous = (!self.timeline.actions().is_empty()).then(|| self.save_run());
+            if self.timeline.playground().is_some() {
+                self.start_playground()
+            } else {
+                self.start_play()
+            }
+            if previous.is_some() {
+                self.previous_run = previous;
+                self.notices.push_with_button(Severity::Quiet, "Started over.", "Undo", Action::Return);
+            }
+            return;
         }
         match self.timeline.document().is_design() {
             true => self.timeline.seek(Cursor { at: Time::ZERO, steps: Some(0) }),
@@ -104,7 +116,12 @@ impl Player {
         // A design keeps its faults. Message IDs mean nothing under another seed.
         moment.acts.retain(|timed| moment.document.is_design() && timed.act.message().is_none());
         match Timeline::from_moment(moment.document.clone(), &moment) {
-            Ok(timeline) => self.replace_timeline(timeline),
+            Ok(mut timeline) => {
+                if self.timeline.playground().is_some() {
+                    timeline.mark_as_playground();
+                }
+                self.replace_timeline(timeline);
+            }
             Err(problem) => self.notices.warn(problem.to_string()),
         }
         self.offer_return(previous, Severity::Quiet, tr!("Started a new run with seed {seed:x}."));

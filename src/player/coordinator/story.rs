@@ -157,9 +157,9 @@ impl Player {
             Some(_) => {}
         }
         let step = self.guided_step().filter(|_| self.is_guided());
-        let cards = match self.is_in_play() {
-            true => self.default_subject(),
-            false => step.and_then(|step| step.story.as_ref()?.cards.clone()),
+        let cards = match step {
+            Some(step) => step.story.as_ref().and_then(|story| story.cards.clone()),
+            None => crate::player::parts::default_subject(&self.timeline),
         };
         let has_captions = step.is_some_and(|step| step.result.is_some());
         self.viewport.set_featured(self.experiment_story().map(|story| story.nodes()).unwrap_or_default());

@@ -108,6 +108,7 @@ pub fn file_stem(timeline: &Timeline, view: Option<ViewKind>) -> String {
 pub(crate) fn canvas_svg(timeline: &Timeline, (width, height): (f32, f32)) -> String {
     let mut viewport = crate::player::parts::Viewport::new(timeline.document());
     let mut list = DisplayList::default();
+    viewport.show_run(timeline);
     viewport.resize(width, height, &timeline.run().world);
     viewport.draw(timeline, timeline.document().speed, true, &mut list);
     render_svg(timeline, None, &list, viewport.view())

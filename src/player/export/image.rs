@@ -151,7 +151,13 @@ impl ImageComposer {
 
     /// Returns the state view's panels.
     fn panels(&self, timeline: &Timeline, shown: Option<&Timeline>, story: Option<&Story>) -> Vec<Panel> {
-        let Some((_, hidden)) = &self.guided else { return state_view::panels(timeline, self.selected) };
+        let Some((_, hidden)) = &self.guided else {
+            let mut panels = state_view::panels(timeline, self.selected);
+            if self.subject != Some(ViewKind::State) {
+                self.viewport.drop_shown(&mut panels);
+            }
+            return panels;
+        };
         let has_cards = self.viewport.has_cards() && self.subject != Some(ViewKind::State);
         StepPanels { timeline, shown, story, selected: self.selected, hidden, has_cards }.build()
     }

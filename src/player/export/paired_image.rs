@@ -7,7 +7,7 @@ use crate::player::queries::differences::side_names;
 use crate::player::queries::outcome::{Outcome, SIDE_LETTERS};
 use crate::player::queries::paired_charts::MAX_CHARTS;
 use crate::player::text::translated;
-use crate::scene::{Anchor, ColorRole, DisplayList, Focus, LayoutKind, Point};
+use crate::scene::{Anchor, ColorRole, DisplayList, LayoutKind, Point};
 use crate::timeline::Timeline;
 use crate::trace::WINDOW;
 use crate::views::{Rect, ViewKind};
@@ -146,11 +146,12 @@ pub(super) fn draw_canvas(
     list: &mut DisplayList,
 ) {
     let run = timeline.run();
+    viewport.show_run(timeline);
     if run.document().has_calls() {
         let max_replicas = ((height / NODE_HEIGHT) as usize).max(1);
         let large = run.groups().filter(|(template, _)| run.world.members_of(*template).len() > max_replicas);
         let stacked = large.map(|(template, _)| template.raw()).collect();
-        viewport.set_focus(Focus { stacked, ..Focus::default() });
+        viewport.focus(Vec::new(), stacked);
     }
     viewport.resize(width, height, &run.world);
     viewport.draw(timeline, speed, false, list);

@@ -30,8 +30,6 @@ pub fn key_action(player: &Player, key: &str, shift: bool) -> Option<Action> {
         "*" => Action::Bookmark,
         "H" => Action::Hunt,
         "f" => Action::Fit,
-        // Play has no room for a linked view.
-        "1" | "2" | "3" | "4" if player.has_play_frame() => return None,
         "1" => Action::Look(ViewAction::Open(ViewKind::SpaceTime)),
         "2" => Action::Look(ViewAction::Open(ViewKind::Log)),
         "3" => Action::Look(ViewAction::Open(ViewKind::Trace)),

@@ -2,7 +2,7 @@
 
 use crate::link::BaselineRun;
 use crate::scenario::Problem;
-use crate::scene::{DisplayList, Insets, View};
+use crate::scene::{DisplayList, Insets};
 use crate::sim::Time;
 use crate::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Timeline};
 
@@ -46,6 +46,10 @@ impl Baseline {
         (&self.timeline, self.findings.get_or_insert_with(|| Findings::new(b)))
     }
 
+    pub fn mark_as_playground(&mut self) {
+        self.timeline.mark_as_playground();
+    }
+
     pub fn timeline(&self) -> &Timeline {
         &self.timeline
     }
@@ -70,15 +74,20 @@ impl Baseline {
     }
 
     /// Draws its canvas at a size in CSS pixels, with the display preferences of the `main` canvas.
-    pub fn draw(&mut self, (width, height): (f32, f32), main: &View, playback: &Playback, list: &mut DisplayList) {
+    pub fn draw(&mut self, (width, height): (f32, f32), main: &Viewport, playback: &Playback, list: &mut DisplayList) {
         let world = &self.timeline.run().world;
         if (self.viewport.view().width, self.viewport.view().height) != (width, height) {
             self.viewport.set_insets(Insets { top: SIDE_NAME_HEIGHT, ..Insets::default() }, world);
             self.viewport.resize(width, height, world);
         }
-        self.viewport.set_theme(main.theme);
-        self.viewport.set_reduced_motion(main.reduced_motion);
-        self.viewport.sync(world);
+        self.viewport.set_theme(main.view().theme);
+        self.viewport.set_reduced_motion(main.view().reduced_motion);
+        if self.viewport.layout_kind() != main.layout_kind() {
+            self.viewport.arrange(main.layout_kind(), world);
+        }
+        self.viewport.show_run(&self.timeline);
+        self.viewport.choose_panel(&self.timeline, false);
+        self.viewport.relayout(world);
         self.viewport.draw(&self.timeline, playback.speed(), !playback.is_playing(), list);
     }
 }

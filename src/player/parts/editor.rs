@@ -51,6 +51,11 @@ impl EditorSession {
         self.editor.as_deref().filter(|_| self.open_for.as_ref().is_some_and(|open| Rc::ptr_eq(open, running)))
     }
 
+    /// Closes the editor if another document than its own is `running`.
+    pub fn close_unless(&mut self, running: &Rc<Document>) {
+        self.open_for.take_if(|open| !Rc::ptr_eq(open, running));
+    }
+
     /// Returns the serialized draft, or an empty string if there is none.
     pub fn draft(&self) -> String {
         self.started_editor().map_or_else(String::new, Editor::save)

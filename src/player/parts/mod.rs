@@ -45,6 +45,6 @@ pub use playback::{MAX_STEPS_PER_FRAME, Playback, SPEED_RANGE, SPEED_STEPS};
 pub use seeker::{SEEK_STEPS_PER_FRAME, SeekOutcome, Seeker};
 pub use selection::{MAX_SELECTED, is_linked};
 pub use stops::{JumpPlan, Stops};
-pub use viewport::Viewport;
+pub use viewport::{Viewport, default_subject, templates_of};
 pub use views::{LinkedViews, MAX_CHARTS, MAX_OPEN_VIEWS, Reschedule};
 pub use workspace::{CheckState, Failure, RunResult, Workspace, seed_count};

@@ -168,7 +168,7 @@ impl Seeker {
         let Some(digest) = arrival.display.digest else { return };
         if !crate::link::matches_digest(timeline.run(), digest) {
             notices.warn("This run differs from the shared run, because Faultline or the scenario has changed.");
-        } else if !arrival.quiet {
+        } else if !arrival.quiet && timeline.now() > Time::ZERO {
             let at = format_time(timeline.now());
             let text = tr!("Replayed the shared run to {at} s.");
             notices.push(Severity::Good, text);

@@ -1,7 +1,9 @@
 //! The main canvas: node positions, the camera and highlights.
 
 mod play;
+mod plot;
 mod poster;
+mod run;
 mod story;
 
 use std::rc::Rc;
@@ -13,7 +15,7 @@ use crate::player::queries::narration::Shot;
 use crate::player::queries::{overlays, state_view};
 use crate::scenario::Document;
 use crate::scene::{
-    self, DisplayList, DraggedLink, Focus, Insets, Layout, LayoutKind, Plan, Point, Stacking, Target, Theme, View,
+    self, DisplayList, DraggedLink, Focus, Insets, Layout, LayoutKind, Plan, Point, Target, Theme, View,
 };
 use crate::sim::{CompactSort, NodeId};
 use crate::story::Pace;
@@ -23,6 +25,8 @@ use crate::views;
 
 use super::notices::Notices;
 use super::selection::{Selection, selected_nodes};
+
+pub use run::{default_subject, templates_of};
 
 /// The minimum distance between aligned nodes, in world units, which keeps their names readable.
 const MIN_SPACING: f32 = 100.0;
@@ -49,8 +53,9 @@ pub struct Viewport {
     bottleneck_age: Option<BottleneckAge>,
     /// The groups that a lesson step or an export hides and stacks.
     focus: Focus,
-    /// The groups that are stacked otherwise.
-    stacking: Stacking,
+    /// Whether the moved nodes are in the units of the layout, and not in the pixels of a board. A link without
+    /// `view~play` has such positions.
+    has_world_positions: bool,
     staging: story::Staging,
     play: play::Surroundings,
     poster: Option<poster::PosterPlaces>,
@@ -79,7 +84,7 @@ impl Viewport {
             link_framing: None,
             bottleneck_age: None,
             focus: Focus::default(),
-            stacking: Stacking::of(document),
+            has_world_positions: false,
             staging: story::Staging::default(),
             play: play::Surroundings::default(),
             poster: None,
@@ -130,7 +135,8 @@ impl Viewport {
 
     /// Returns the canvas height, in pixels, at which the layout fills the current width.
     pub fn preferred_height(&self) -> f32 {
-        self.view.height_wanted(&self.layout)
+        // A board fills whatever it is given.
+        if self.layout.is_board() { self.view.height } else { self.view.height_wanted(&self.layout) }
     }
 
     pub fn layout_kind(&self) -> LayoutKind {
@@ -140,6 +146,11 @@ impl Viewport {
     /// Returns the names and world positions of the nodes that were moved by hand.
     pub fn manual_positions(&self) -> impl Iterator<Item = (&str, (f32, f32))> {
         self.plan.at.iter().map(|(name, at)| (&**name, *at))
+    }
+
+    /// Returns whether the moved nodes are on a board, or `None` if no node has been moved.
+    pub fn are_moved_on_board(&self) -> Option<bool> {
+        (!self.plan.at.is_empty()).then_some(!self.has_world_positions)
     }
 
     /// Returns whether the layout is of this kind, with no node moved by hand.
@@ -168,6 +179,7 @@ impl Viewport {
     pub fn restore(&mut self, display: &ViewState, timeline: &Timeline) {
         self.plan.layout = display.layout.unwrap_or(timeline.document().layout);
         self.plan.at = display.moved.iter().map(|(name, (x, y))| (Rc::from(&**name), (*x as f32, *y as f32))).collect();
+        self.has_world_positions = !display.moved.is_empty() && !display.is_play();
         self.link_framing = display.camera.clone();
         self.auto_fit = self.link_framing.is_none();
         self.selection().restore(display.selection.as_ref(), timeline);
@@ -189,13 +201,13 @@ impl Viewport {
         self.plan = Plan { at: std::mem::take(&mut self.plan.at), ..Plan::from_document(document) };
         self.layout = Layout::default();
         self.plan_before_rewiring = None;
-        self.stacking = Stacking::of(document);
     }
 
     /// Discards the layout and what the user has moved, and fits the next layout into the canvas.
     pub fn start_over(&mut self, document: &Document) {
         self.selection().clear();
         self.plan.at.clear();
+        self.has_world_positions = false;
         self.poster = None;
         self.focus = Focus::default();
         self.reset_layout(document);
@@ -206,11 +218,7 @@ impl Viewport {
     pub fn relayout(&mut self, world: &World) {
         self.template_count = world.templates().len() as u32;
         self.follow_rewiring(world);
-        self.layout.set_focus(if self.focus == Focus::default() {
-            self.stacking.focus(world)
-        } else {
-            Focus { departed: self.departed(world), ..self.focus.clone() }
-        });
+        self.layout.set_focus(Focus { departed: self.departed(world), ..self.focus.clone() });
         self.update_drawn_groups();
         self.reserve_margins();
         self.arrange_with_cards(world);
@@ -294,7 +302,8 @@ impl Viewport {
     /// Switches to another layout and forgets the positions that were set by hand.
     pub fn arrange(&mut self, kind: LayoutKind, world: &World) {
         self.plan.layout = kind;
-        self.plan.at = Default::default();
+        self.plan.at.clear();
+        self.has_world_positions = false;
         self.auto_fit = true;
         self.relayout(world);
     }
@@ -335,13 +344,17 @@ impl Viewport {
 
     /// Converts a point in pixels to a position in the document.
     pub fn document_position(&self, at: Point) -> Position {
-        let (x, y) = self.view.aspect().to_document(self.view.to_world(at));
+        let at = self.view.to_world(at);
+        let (x, y) =
+            if self.layout.is_board() { self.layout.board_position(at) } else { self.view.aspect().to_document(at) };
         (x.into(), y.into())
     }
 
     /// Returns the center of a group as a position in the document.
     pub fn group_position(&self, template: u32, world: &World) -> Option<Position> {
-        if let Some((x, y)) = self.plan.positions.get(&template) {
+        if let Some((x, y)) = self.plan.positions.get(&template)
+            && !self.layout.is_board()
+        {
             return Some((f64::from(*x), f64::from(*y)));
         }
         let positions: Vec<Point> =
@@ -365,6 +378,14 @@ impl Viewport {
         if self.has_lanes() {
             return self.move_node(id, to, world);
         }
+        // On a board, the group follows the pointer, and joins the nearest tier when it is dropped.
+        if self.layout.is_board() {
+            for &member in world.members(node.template as usize) {
+                let Some(at) = self.screen_position(member) else { continue };
+                self.pin(world.released_name(member), self.view.to_world(at.offset(to.x - from.x, to.y - from.y, 1.0)));
+            }
+            return self.relayout(world);
+        }
         let (from, to) = (self.document_position(from), self.document_position(to));
         let new_position = |template: u32| {
             let (x, y) = self.group_position(template, world)?;
@@ -382,7 +403,7 @@ impl Viewport {
     /// Discards the positions of a drag that did not change the document.
     pub fn restore_positions(&mut self, document: &Document, world: &World) {
         self.plan.positions = Plan::from_document(document).positions;
-        if self.has_lanes() {
+        if self.has_lanes() || self.layout.is_board() {
             self.plan.at.clear();
             self.auto_fit = true;
         }
@@ -473,11 +494,13 @@ impl Viewport {
         self.update_drawn_groups();
     }
 
-    /// Hides groups, and draws others as one shape each, by template index. The rest fills the canvas from the next
+    /// Hides more groups, and draws others as one shape each, by template index. The rest fills the canvas from the next
     /// [`Viewport::sync`] on.
-    #[cfg(not(target_arch = "wasm32"))]
     pub fn focus(&mut self, hidden: Vec<u32>, stacked: Vec<u32>) {
-        self.set_focus(Focus { hidden, stacked, ..Focus::default() });
+        let mut focus = self.focus.clone();
+        focus.hidden.extend(hidden);
+        focus.stacked.extend(stacked);
+        self.set_focus(focus);
     }
 
     /// Changes which groups the layout hides and stacks, and whether it respaces.

@@ -2,14 +2,12 @@
 
 use crate::analysis::live::{Health, latest_gesture, steady_speed};
 use crate::link::{PLAY_VIEW, PLAYGROUND_VIEW, ViewState};
-use crate::model::state::views_by_size;
 use crate::player::action::StoryAction;
 use crate::player::coordinator::{Player, RunState};
 use crate::player::export::animation::playback_time;
 
-use crate::scenario::{Document, EVENTS_SETTING, Layout};
-use crate::scene::{Focus, Frame};
-use crate::sim::{Status, Time, Value};
+use crate::scenario::{Document, EVENTS_SETTING};
+use crate::sim::{Time, Value};
 use crate::timeline::Timeline;
 
 use super::Mode;
@@ -37,28 +35,19 @@ fn unscripted(document: &Document) -> Vec<(String, Value)> {
     vec![(EVENTS_SETTING.to_owned(), Value::Flag(false))]
 }
 
-/// Returns a column per group if a scenario's ring is a loop of stages and not of peers. Columns have room to grow.
-fn stages(document: &Document) -> Vec<Vec<String>> {
-    let has_peers = document.links.iter().any(|link| link.between.0 == link.between.1);
-    if document.layout != Layout::Ring || has_peers || document.links.len() != document.groups.len() {
-        return Vec::new();
-    }
-    document.groups.iter().map(|group| vec![group.name.clone()]).collect()
-}
-
 impl Player {
     /// Returns whether the scenario can be played with. A recording cannot change, and code has its workspace.
     pub(crate) fn can_play(&self) -> bool {
         !self.has_code() && !self.timeline.document().is_recording()
     }
 
-    /// Returns whether the page has the frame of Play, without its tools. The editor may be open in it.
+    /// Returns whether the page shows the health and the answers. The editor may be open beside them.
     pub(crate) fn has_play_frame(&self) -> bool {
         let has_step = self.guided_step().is_some() && self.editor().is_none();
-        self.mode != Mode::Tools && self.can_play() && self.baseline.is_none() && !has_step
+        self.mode == Mode::Interactive && self.can_play() && self.baseline.is_none() && !has_step
     }
 
-    /// Returns whether the user is in Play, with its tools and the editor closed.
+    /// Returns whether the user is in Play, with the editor closed.
     pub fn is_in_play(&self) -> bool {
         self.has_play_frame() && self.editor().is_none()
     }
@@ -70,7 +59,7 @@ impl Player {
         is_shown.then(|| self.play.health.get_or_init(|| Health::at_cursor(&self.timeline)))
     }
 
-    /// Closes the tools, and takes the run over from the lesson.
+    /// Takes the run over from the lesson.
     pub(in crate::player) fn enter_play(&mut self) {
         let has_step = self.guided_step().is_some();
         if has_step {
@@ -87,7 +76,7 @@ impl Player {
             self.timeline.mark_as_playground();
         }
         self.pin(None);
-        self.mode = Mode::Play;
+        self.mode = Mode::Interactive;
         self.leave_step();
         self.viewport.set_wire(None);
         self.arrange_playground();
@@ -136,32 +125,15 @@ impl Player {
         self.seek(start.unwrap_or(Time::ZERO + playback_time(WARM_UP_SECONDS, self.speed())));
     }
 
-    pub(in crate::player) fn focus_of_play(&self) -> Focus {
-        let Some(playground) = self.timeline.playground() else {
-            return Focus {
-                openings: if has_parts(&self.timeline) { Vec::new() } else { growing_groups(&self.timeline) },
-                columns: stages(self.timeline.document()),
-                ..Focus::default()
-            };
-        };
-        let world = &self.timeline.run().world;
-        let mut hidden = self.templates_of(&playground.hidden);
-        // A supporting group is hidden only while it is well.
-        hidden.retain(|group| {
-            world
-                .members(*group as usize)
-                .iter()
-                .filter_map(|id| world.node(*id))
-                .all(|node| matches!(node.status, Status::Up | Status::Starting))
-        });
-        Focus {
-            hidden,
-            openings: self.templates_of(&playground.growing),
-            columns: playground.columns.clone(),
-            stacked: self.templates_of(&playground.collapsed),
-            frames: playground.frames.iter().map(Frame::from).collect(),
-            ..Focus::default()
+    /// Returns the templates of the groups that have a button to add a node.
+    pub(in crate::player) fn openings(&self) -> Vec<u32> {
+        if !self.is_in_play() {
+            return Vec::new();
         }
+        if let Some(playground) = self.timeline.playground() {
+            return self.templates_of(&playground.growing);
+        }
+        if has_parts(&self.timeline) { Vec::new() } else { growing_groups(&self.timeline) }
     }
 
     /// Enters Play in an embed that asks for it, with the run of its link.
@@ -193,13 +165,14 @@ impl Player {
             }
             (false, false) => self.enter_play(),
         }
+        self.pin(link.shown.pinned.as_ref());
         self.restore_replay(&link.shown);
         is_plain
     }
 
     /// Opens an imported scenario in the frame that the user was in, unless it brings a lesson of tasks.
     pub(in crate::player) fn inherit_mode(&mut self, previous: Mode) {
-        if self.is_pristine && previous != Mode::Tools && !self.is_guided() {
+        if self.is_pristine && previous == Mode::Interactive && !self.is_guided() {
             self.prefer_play();
         }
     }
@@ -209,8 +182,7 @@ impl Player {
         if self.is_pristine && document.playground.is_some() && document.lesson.is_none() {
             return self.start_playground();
         }
-        let has_tasks = document.lesson.is_some() && document.guided_steps().is_empty();
-        self.mode = if has_tasks { Mode::Tools } else { Mode::Play };
+        self.mode = if self.has_task_lesson() { Mode::Watching } else { Mode::Interactive };
         if self.is_in_play() {
             self.set_play_speed();
         }
@@ -233,20 +205,6 @@ impl Player {
             }
             None => document.speed,
         }
-    }
-
-    /// Returns the ID of what the cards hold in Play.
-    pub(in crate::player) fn default_subject(&self) -> Option<String> {
-        if let Some(playground) = self.timeline.playground() {
-            return playground.cards.clone();
-        }
-        // An architecture is about its requests, which need no card.
-        if self.timeline.document().has_calls() {
-            return None;
-        }
-
-        let groups = self.timeline.document().groups.iter().map(|group| (&*group.kind, group.count));
-        views_by_size(groups).iter().find_map(|view| view.default_subject).map(str::to_owned)
     }
 
     /// Takes note of the user's action. Those that get one answer become one undo step.

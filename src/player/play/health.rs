@@ -51,15 +51,6 @@ pub fn health(player: &Player) -> HealthModel {
     model
 }
 
-/// Returns the title and the value of the first figure that is bad, unless that is only the number of nodes.
-#[cfg(target_arch = "wasm32")]
-pub(crate) fn alarm(player: &Player) -> Option<String> {
-    let health = player.health()?;
-    let is_alarming = |figure: &&Figure| figure.now.is_bad && !matches!(figure.topic, Topic::NodesUp);
-    let figure = health.figures.iter().find(is_alarming)?;
-    Some(tr!("{}: {}", figure_title(figure.topic, health.noun[1]), figure_value(figure, player)))
-}
-
 fn figure_title(topic: Topic, requests: &str) -> String {
     match topic {
         Topic::Success => tr!("{requests} that succeed"),

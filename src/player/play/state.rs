@@ -9,16 +9,14 @@ use super::goals::GoalProgress;
 use super::remedies::Suggestions;
 use super::replay::Replay;
 
-/// The screen that the user has chosen. A comparison, the editor or code can cover it for a while.
+/// Whether the user takes part. It changes neither the run nor how its nodes are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Mode {
-    /// Only what the open step needs.
-    Lesson,
-    /// A canvas that fills the window.
-    Play,
-    /// Every panel.
+    /// The open step guides the user. Without one, Play answers each action.
+    Interactive,
+    /// The run only plays: in a plain embed, on the command line, and beside a lesson of tasks.
     #[default]
-    Tools,
+    Watching,
 }
 
 #[derive(Default)]

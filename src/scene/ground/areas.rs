@@ -3,15 +3,15 @@
 use std::rc::Rc;
 
 use crate::scene::context::Scene;
-use crate::scene::geometry::{BoundingBox, Point, bounding_box};
-use crate::scene::glyph::ARC_REACH;
-use crate::scene::labels::Font;
-use crate::scene::layer::{Dash, Layer, Pen, Text};
 use crate::scene::layout::{MAX_LANE_MARGIN, MapArea};
-use crate::scene::text::text_width;
-use crate::scene::theme::ColorRole;
+use crate::scene::nodes::glyph::ARC_REACH;
+use crate::scene::nodes::labels::Font;
+use crate::scene::output::geometry::{BoundingBox, Point, bounding_box};
+use crate::scene::output::layer::{Dash, Layer, Pen, Text};
+use crate::scene::output::text::text_width;
+use crate::scene::output::theme::ColorRole;
 
-use super::headings::HEADING_SIZE;
+use crate::scene::output::layer::MIN_TEXT_SIZE;
 
 /// The distance between neighboring boxes, and from a zone's box to its region's, in pixels.
 const GAP: f32 = 4.0;
@@ -37,8 +37,8 @@ pub(super) struct Area {
 impl Area {
     /// Returns the title, which lies on the top edge.
     pub fn title(&self) -> Text {
-        let at = Point::new((self.centers.min.x + self.centers.max.x) * 0.5, self.bounds.min.y + 0.2 * HEADING_SIZE);
-        Text { size: HEADING_SIZE, ..Text::label(at, self.name.to_uppercase(), ColorRole::Muted) }
+        let at = Point::new((self.centers.min.x + self.centers.max.x) * 0.5, self.bounds.min.y + 0.2 * MIN_TEXT_SIZE);
+        Text { size: MIN_TEXT_SIZE, ..Text::label(at, self.name.to_uppercase(), ColorRole::Muted) }
     }
 
     pub fn edges(&self) -> [(Point, Point); 4] {
@@ -52,7 +52,8 @@ impl Area {
         let (world, layout) = (scene.world, scene.layout);
         let font = if scene.view.is_small() { Font::COMPACT } else { Font::REGULAR };
         let mut centers = Vec::new();
-        let (mut name_width, mut has_zones) = (0.0f32, false);
+        let mut name_width = 0.0f32;
+        let mut has_zones = false;
         for (id, node) in world.nodes().filter(|(id, _)| layout.anchor(*id) == *id) {
             let zone = layout.focus().zone(world, node).and_then(|zone| world.zones().get(zone));
             let Some((zone, at)) = zone.zip(layout.position(id)) else { continue };
@@ -66,11 +67,11 @@ impl Area {
         }
         let (min, max) = bounding_box(centers.iter().copied())?;
         let is_single = centers.len() == 1;
-        let body = (NODE_RADIUS + ARC_REACH) * scene.scale;
-        let side = (body + 3.0).max(name_width * 0.5 + 3.0);
+        let body = largest_body(scene);
+        let side = (body.x + 3.0).max(name_width * 0.5 + 3.0);
         let mut bounds = BoundingBox {
-            min: min.offset(-side, -body - 4.0, 1.0),
-            max: max.offset(side, body + font.height(false) + 2.0, 1.0),
+            min: min.offset(-side, -body.y - 4.0, 1.0),
+            max: max.offset(side, body.y + font.height(false) + 2.0, 1.0),
         };
         if has_zones {
             bounds = bounds.grow(GAP);
@@ -84,14 +85,21 @@ impl Area {
     fn of_lane(scene: &Scene, name: &Rc<str>, corners: [Point; 2]) -> Area {
         let font = if scene.view.is_small() { Font::COMPACT } else { Font::REGULAR };
         let [min, max] = corners.map(|corner| scene.view.to_screen(corner));
-        let body = (NODE_RADIUS + ARC_REACH) * scene.scale;
+        let body = largest_body(scene);
         let margin = scene.view.aspect().to_world(MAX_LANE_MARGIN);
-        let side = (body + LANE_PADDING).min(margin.x * scene.view.scale().x);
-        let above = (body + 2.0 * GAP).min(margin.y * scene.view.scale().y);
-        let below = (body + font.height(true)).min(margin.y * scene.view.scale().y);
+        let side = (body.x + LANE_PADDING).min(margin.x * scene.view.scale().x);
+        let above = (body.y + 2.0 * GAP).min(margin.y * scene.view.scale().y);
+        let below = (body.y + font.height(true)).min(margin.y * scene.view.scale().y);
         let bounds = BoundingBox { min: min.offset(-side, -above, 1.0), max: max.offset(side, below, 1.0) };
         Area { name: name.clone(), is_minor: false, centers: BoundingBox { min, max }, bounds, is_inner: false }
     }
+}
+
+/// Returns half the size of a box that holds any node.
+fn largest_body(scene: &Scene) -> Point {
+    let radius = (NODE_RADIUS + ARC_REACH) * scene.scale;
+    let cards = (0..scene.world.templates().len() as u32).filter_map(|group| scene.layout.card_half_size(group));
+    cards.fold(Point::new(radius, radius), |size, card| Point::new(size.x.max(card.x), size.y.max(card.y)))
 }
 
 /// Returns the boxes of the regions, and then those of their zones. Neighbors that would overlap share the room.

@@ -3,11 +3,11 @@
 use crate::model::state::Badge;
 use crate::model::{Icon, Node};
 use crate::scene::context::{MAX_DETAILED, Scene};
-use crate::scene::geometry::Point;
-use crate::scene::glyph::{self, Sprite};
-use crate::scene::layer::{Dash, Layer, MIN_TEXT_SIZE, Pen, Text};
-use crate::scene::text::{bold_factor, text_width};
-use crate::scene::theme::ColorRole;
+use crate::scene::nodes::glyph::{self, Sprite};
+use crate::scene::output::geometry::Point;
+use crate::scene::output::layer::{Dash, Layer, MIN_TEXT_SIZE, Pen, Text};
+use crate::scene::output::text::{bold_factor, text_width};
+use crate::scene::output::theme::ColorRole;
 use crate::sim::Status;
 
 /// From this half-width on, in pixels, a node has room for both its icon and its badge's value.
@@ -56,17 +56,15 @@ pub(super) fn draw_body(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node:
     };
     let (fill, icon_color) = if solid { (color, ColorRole::Paper) } else { (tint, color) };
     if let Some(half) = sprite.card {
-        // In Play, strong color is left for what moves and what is wrong.
-        let is_quiet = scene.layout.focus().is_play;
-        let tint = if is_quiet { ColorRole::Paper } else { tint };
+        // Strong color is left for what moves, what is wrong, and what a protocol points out.
+        let has_hue = badge.is_some_and(|badge| badge.hue.is_some());
+        let tint = if has_hue { tint } else { ColorRole::Paper };
         let (fill, pen) = match status {
             Status::Up if is_degraded(node) => (tint, Pen::new(ColorRole::Warn, 3.5)),
             Status::Up if sprite.is_phone => (ColorRole::Paper, Pen::new(ColorRole::Text, 2.0)),
-            Status::Up if scene.layout.form(node.template).is_some_and(|form| form.is_station()) => {
-                (tint, Pen::new(ColorRole::Line, 1.25))
-            }
-            Status::Up if is_quiet && !solid => (tint, Pen::new(color, 1.25)),
-            Status::Up => (tint, Pen::new(color, if solid { 3.5 } else { 2.0 })),
+            Status::Up if solid => (tint, Pen::new(color, 3.5)),
+            Status::Up if has_hue || scene.layout.shows_subject(node.template) => (tint, Pen::new(color, 1.5)),
+            Status::Up => (tint, Pen::new(ColorRole::Line, 1.25)),
             Status::Starting => (ColorRole::Paper, Pen::new(color, 2.0).dash(Dash::Dotted)),
             Status::Paused | Status::Crashed => {
                 (ColorRole::DownFill, Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed))

@@ -2,12 +2,12 @@
 
 use crate::model::{Family, Node};
 use crate::scene::context::Scene;
-use crate::scene::geometry::{BoundingBox, Path, Point, bounding_box};
-use crate::scene::labels::Font;
-use crate::scene::layer::{Anchor, Dash, Layer, Pen, Text};
 use crate::scene::layout::Frame;
-use crate::scene::text::text_width;
-use crate::scene::theme::ColorRole;
+use crate::scene::nodes::labels::Font;
+use crate::scene::output::geometry::{BoundingBox, Path, Point, bounding_box};
+use crate::scene::output::layer::{Anchor, Dash, Layer, Pen, Text};
+use crate::scene::output::text::text_width;
+use crate::scene::output::theme::ColorRole;
 use crate::scene::view::{PHONE_WIDTH, View};
 use crate::sim::NodeId;
 

@@ -1,14 +1,14 @@
 //! Links, with their delays and faults.
 
+use crate::model::Family;
 use crate::model::state::format_duration;
-use crate::model::{Family, Node};
 use crate::scenario::profile_between;
 use crate::scene::context::Scene;
-use crate::scene::display_list::{DisplayList, Hit, HitArea, Target};
-use crate::scene::geometry::{Path, Point};
-use crate::scene::layer::{Dash, Layer, Pen, Text};
-use crate::scene::placer::TextPlacer;
-use crate::scene::theme::ColorRole;
+use crate::scene::output::display_list::{DisplayList, Hit, HitArea, Target};
+use crate::scene::output::geometry::{Path, Point};
+use crate::scene::output::layer::{Dash, Layer, Pen, Text};
+use crate::scene::output::placer::TextPlacer;
+use crate::scene::output::theme::ColorRole;
 use crate::sim::{Dist, Link, Micros, NodeId, SortedMap};
 
 /// Idle links fade once a node has more peers than this, or a client more links.
@@ -22,8 +22,6 @@ const FAINT_STRENGTH: f32 = 0.6;
 const FULL_ALPHA: f32 = 120.0;
 /// A link with less opacity than this cannot be seen, so it is not drawn.
 const MIN_ALPHA: u8 = 6;
-const MIN_MESH_MEMBERS: usize = 3;
-const ROAD: ColorRole = ColorRole::SeriesFill(7);
 
 /// Returns a link's median one-way delay, including the latency between its zones.
 pub(in crate::scene) fn median_delay(link: &Link) -> Micros {
@@ -48,9 +46,7 @@ pub(super) fn label_delays(
 ) {
     const MAX_LABELS: usize = 16;
     const MAX_ALIKE_SLOWED: usize = 2;
-    // The distance from the link, which lets messages pass.
-    let gap = if scene.layout.is_board() { 16.0 } else { 8.0 };
-    for link in links.iter().filter(|link| scene.layout.is_board() && is_ejected(scene, link)) {
+    for link in links.iter().filter(|link| scene.is_road(link.from, link.to) && is_ejected(scene, link)) {
         placer.place_near(layer, 4.0, &Text::label(link.path.at(0.7).0, tr!("ejected"), ColorRole::Muted));
     }
     let working = links.iter().filter(|link| link.cut != [true; 2] && !link.is_faint());
@@ -71,6 +67,8 @@ pub(super) fn label_delays(
         if labeled.len() >= MAX_LABELS || attempts > 8 * MAX_LABELS {
             return;
         }
+        // The distance from the link, which lets messages pass.
+        let gap = if scene.is_road(link.from, link.to) { 16.0 } else { 8.0 };
         let text = format_duration(link.delay);
         let label = |t: f32| match link.is_slowed {
             true => Text { weight: 600, ..Text::label(link.path.at(t).0, tr!("slow: {text}"), ColorRole::WarnText) },
@@ -95,10 +93,6 @@ fn idle_strength(scene: &Scene, a: NodeId, b: NodeId, degrees: &[usize]) -> f32 
         ratio * ratio
     };
     let degree = |id: NodeId| degrees[id.0 as usize];
-    // In Play, a mesh shows only the links that are in use or broken.
-    if scene.layout.focus().is_play && !scene.is_road(a, b) && is_in_mesh(scene, node, other) {
-        return 0.0;
-    }
     if node.template == other.template {
         let is_chained = [a, b].iter().any(|id| scene.badges.get(id).is_some_and(|badge| badge.successor.is_some()));
         let peers = (scene.world.members(node.template as usize).len() - 1).min(degree(a));
@@ -111,41 +105,9 @@ fn idle_strength(scene: &Scene, a: NodeId, b: NodeId, degrees: &[usize]) -> f32 
     fan_out.map_or(1.0, |count| fade(count, MAX_CLEAR_CLIENT_LINKS))
 }
 
-/// Returns whether a link is one of many that join everything in one group to everything in another, or in itself.
-fn is_in_mesh(scene: &Scene, a: &Node, b: &Node) -> bool {
-    let reaches_all = |node: &Node, other: &Node| {
-        let members = scene.world.members(other.template as usize);
-        members.len() >= MIN_MESH_MEMBERS && members.iter().all(|id| *id == node.id || node.link(*id).is_some())
-    };
-    !scene.world.has_calls() && (reaches_all(a, b) || reaches_all(b, a))
-}
-
-impl Scene<'_> {
-    /// Returns whether a link is drawn as a band. Between two large groups of a protocol, bands would be a tangle.
-    pub fn is_road(&self, a: NodeId, b: NodeId) -> bool {
-        let is_one_of_many = |id| {
-            self.world.group_index(id).is_some_and(|group| self.world.members(group as usize).len() > MIN_MESH_MEMBERS)
-        };
-        self.layout.joins_tiers(a, b) && (self.world.has_calls() || !is_one_of_many(a) || !is_one_of_many(b))
-    }
-}
-
-fn is_ejected(scene: &Scene, link: &DrawnLink) -> bool {
+pub(super) fn is_ejected(scene: &Scene, link: &DrawnLink) -> bool {
     let ejects = |caller, callee| scene.badges.get(caller).is_some_and(|badge| badge.ejected.contains(callee));
     ejects(&link.from, &link.to) || ejects(&link.to, &link.from)
-}
-
-/// Draws the links between the board's tiers as bands with a lane for each direction. An ejected server has none.
-pub(super) fn draw_roads(scene: &Scene, layer: &mut Layer, links: &[DrawnLink]) {
-    let width = (240.0 / links.len() as f32).min(4.2 * scene.dot_radius()).max(2.0);
-    for link in links.iter().filter(|link| scene.is_road(link.from, link.to) && link.cut != [true; 2]) {
-        let pen = if is_ejected(scene, link) {
-            Pen::new(ColorRole::Line, 1.25).dash(Dash::Dotted)
-        } else {
-            Pen::new(ROAD, width)
-        };
-        layer.path(&link.path, pen);
-    }
 }
 
 /// Returns the number of shapes to which each node has links, by node ID.

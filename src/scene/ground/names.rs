@@ -2,13 +2,13 @@
 
 use crate::model::{Family, Node};
 use crate::scene::context::Scene;
-use crate::scene::display_list::{DisplayList, StatusLine};
-use crate::scene::geometry::{BoundingBox, Point, bounding_box};
-use crate::scene::glyph::{ARC_REACH, STAR_REACH, Sprite};
-use crate::scene::labels::{Font, LabelRequest, Surroundings, place_labels};
-use crate::scene::layer::{Anchor, Text};
 use crate::scene::layout::LayoutKind;
-use crate::scene::theme::ColorRole;
+use crate::scene::nodes::glyph::{ARC_REACH, STAR_REACH, Sprite};
+use crate::scene::nodes::labels::{Font, LabelRequest, Surroundings, place_labels};
+use crate::scene::output::display_list::{DisplayList, StatusLine};
+use crate::scene::output::geometry::{BoundingBox, Point, bounding_box};
+use crate::scene::output::layer::{Anchor, Text};
+use crate::scene::output::theme::ColorRole;
 use crate::sim::{NodeId, Status};
 
 /// Places the names, if possible clear of `lines`, and the status lines below them.
@@ -19,7 +19,6 @@ pub(super) fn draw_names(scene: &Scene, list: &mut DisplayList, lines: &[(Point,
     let requests: Vec<LabelRequest> =
         shapes.iter().map(|(id, node, sprite)| request(scene, *id, node, sprite)).collect();
     let mut obstacles: Vec<BoundingBox> = list.ground.texts.iter().map(Text::bounds).collect();
-    let has_headings = !scene.layout.headings().is_empty() && !obstacles.is_empty();
     obstacles.extend(cards.iter().map(|(_, _, sprite)| scene.body(sprite)));
     let canvas = BoundingBox {
         min: Point::new(0.0, scene.view.insets.top),
@@ -44,7 +43,7 @@ pub(super) fn draw_names(scene: &Scene, list: &mut DisplayList, lines: &[(Point,
         list.placer.place(&mut list.ground, name);
     }
     for (template, title) in scene.layout.group_titles().iter() {
-        if !has_headings && !named_groups.contains(template) {
+        if !named_groups.contains(template) {
             draw_group_title(scene, list, *template, title, font);
         }
     }

@@ -1,16 +1,16 @@
-//! The board: Play's layout of tiers, in pixels. Each tier keeps its place, and its nodes get more compact as they
+//! The board: the layout of tiers, in pixels. Each tier keeps its place, and its nodes get more compact as they
 //! multiply. Whether tiers are columns or rows depends on the canvas and the groups, but not on their sizes.
 
 use std::hash::Hash;
 
-use crate::model::{CallRole, Family, World};
-use crate::scene::geometry::{Point, clamp};
-use crate::scene::glyph::glyph_for_kind;
+use crate::model::World;
 use crate::scene::hasher::ChangeHasher;
-use crate::scene::station::TWO_LINES;
+use crate::scene::nodes::station::{LINE_HEIGHT, TWO_LINES};
+use crate::scene::output::geometry::{Point, clamp};
 use crate::scene::view::View;
-use crate::sim::{CompactSort, Micros, NodeId, SortedMap};
+use crate::sim::{CompactSort, NodeId, SortedMap};
 
+use super::bodies::{Body, Form, NameWidth};
 use super::{Layout, LayoutKind, Plan};
 
 /// The length of a link, in pixels: the least between columns and between rows, what motion needs, and the most.
@@ -26,55 +26,16 @@ const MAX_LINES: f32 = 4.0;
 /// Groups that a document places this near each other share a tier, in its units.
 const TIER_TOLERANCE: f32 = 70.0;
 
-/// How the nodes of a group are drawn.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(in crate::scene) enum Form {
-    /// A client, or a node that only passes messages on.
-    Plain,
-    /// A queue and its workers.
-    Worker,
-    /// Stored jobs.
-    Buffer,
-    Card,
-    Phone,
-    Stack,
-}
-
-impl Form {
-    pub fn is_station(self) -> bool {
-        matches!(self, Form::Plain | Form::Worker | Form::Buffer)
-    }
-
-    /// Returns the smallest and the largest size, given the height that the contents of a card need.
-    fn sizes(self, card_height: f32) -> [Point; 2] {
-        let [min, max] = match self {
-            Form::Plain => [(62.0, 20.0), (132.0, 74.0)],
-            Form::Worker | Form::Buffer => [(88.0, 18.0), (210.0, 74.0)],
-            Form::Card => [(88.0, 44.0), (200.0, card_height.max(44.0))],
-            Form::Phone => [(132.0, 76.0), (190.0, 250.0)],
-            Form::Stack => [(70.0, 70.0), (110.0, 96.0)],
-        };
-        [min, max].map(|(x, y)| Point::new(x, y))
-    }
-}
-
 #[derive(Clone, Debug, Default)]
 pub(super) struct Board {
     /// A hash of the inputs, whether or not a board fits them.
     pub key: u64,
     pub is_in_rows: bool,
-    /// By template. It is empty if there is no board.
-    pub groups: SortedMap<u32, Seat>,
+    shows_subject: bool,
+    /// The center of each group's column before any tier wraps. It is empty if there is no board.
+    homes: SortedMap<u32, f32>,
     /// The tier of each shape.
     tiers: SortedMap<NodeId, usize>,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Seat {
-    pub form: Form,
-    pub half_size: Point,
-    /// The center of its column before any tier wraps.
-    home: f32,
 }
 
 /// A column or a row. In its sizes, x runs along the requests' path and y across it.
@@ -117,11 +78,14 @@ fn divide(length: f32, sizes: &[(f32, f32)], min_gap: f32) -> Option<Vec<(f32, f
 
 impl Layout {
     pub(crate) fn is_board(&self) -> bool {
-        !self.board.groups.is_empty()
+        !self.board.homes.is_empty()
     }
 
-    pub(in crate::scene) fn form(&self, template: u32) -> Option<Form> {
-        Some(self.board.groups.get(&template)?.form)
+    /// Converts a point of the board to a position in a document, where tiers are columns.
+    pub(crate) fn board_position(&self, at: Point) -> (f32, f32) {
+        /// Rows are nearer to each other than [`TIER_TOLERANCE`].
+        const ROW_STRETCH: f32 = 2.0;
+        if self.board.is_in_rows { (ROW_STRETCH * at.y, at.x) } else { (at.x, at.y) }
     }
 
     /// Returns whether a link joins neighboring tiers of the board.
@@ -137,17 +101,17 @@ impl Layout {
 
     /// Returns the x coordinate of a group's column, which stays as the group grows.
     pub(crate) fn column_x(&self, template: u32) -> Option<f32> {
-        if self.board.is_in_rows { None } else { Some(self.board.groups.get(&template)?.home) }
+        if self.board.is_in_rows { None } else { self.board.homes.get(&template).copied() }
     }
 
     fn turned(&self, point: Point) -> Point {
         if self.board.is_in_rows { Point::new(point.y, point.x) } else { point }
     }
 
-    /// Arranges the nodes as a board, if this is Play and they fit. Returns whether it did.
+    /// Arranges the nodes as a board, if the focus allows it and they fit. Returns whether it did.
     pub(crate) fn update_board(&mut self, plan: &Plan, world: &World, view: &View) -> bool {
         let has_tiers = plan.layout == LayoutKind::Tiers || !self.focus.columns.is_empty();
-        if !self.focus.is_play || !has_tiers {
+        if !self.focus.allows_board || !has_tiers {
             self.leave_board();
             return false;
         }
@@ -164,10 +128,13 @@ impl Layout {
         if hasher.finish() != self.board.key {
             self.leave_board();
             self.update(plan, world, view.aspect());
-            self.board.key = hasher.finish();
-            if !self.has_lanes() && self.arrange_board(plan, world, room).is_some() {
-                self.bend_links(world);
-                self.measure(plan, world);
+            for shows_subject in [true, false] {
+                self.board = Board { key: hasher.finish(), shows_subject, ..Board::default() };
+                if !self.has_lanes() && !self.footprints.is_empty() && self.arrange_board(plan, world, room).is_some() {
+                    self.bend_links(world);
+                    self.measure(plan, world);
+                    break;
+                }
             }
         }
         self.is_board()
@@ -177,26 +144,39 @@ impl Layout {
         if self.is_board() {
             // The next update computes the positions again.
             self.key = 0;
+            self.bodies.clear();
+            self.cards.chosen_for = None;
         }
         self.board = Board::default();
     }
 
     fn form_of(&self, world: &World, group: u32) -> Form {
-        let template = &world.templates()[group as usize];
-        let cards = self.card_groups();
-        if self.focus.stacks(group) {
-            return Form::Stack;
+        match self.subject_form(world, group) {
+            Some(form) if self.board.shows_subject => form,
+            _ => self.station_form(world, group),
         }
-        if cards.templates.contains(&group) {
-            return if cards.phones.contains(&group) { Form::Phone } else { Form::Card };
+    }
+
+    /// Returns the smallest and the largest size of a group's bodies. The smallest still holds the name.
+    fn size_limits(&self, world: &World, group: u32) -> [Point; 2] {
+        let limits = match self.form_of(world, group) {
+            Form::Plain if self.focus.stacks(group) => [(70.0, 46.0), (132.0, 74.0)],
+            Form::Plain => [(62.0, 20.0), (132.0, 74.0)],
+            Form::Worker | Form::Buffer => [(88.0, 18.0), (210.0, 74.0)],
+            Form::Card => [(88.0, 44.0), (200.0, self.card_groups().box_height.max(44.0))],
+            Form::Phone => [(132.0, 76.0), (190.0, 250.0)],
+        };
+        let [mut min, max] = limits.map(|(x, y)| Point::new(x, y));
+        // Only the first name counts, so that the tiers stay where they are as a group grows.
+        let mut name = NameWidth::default();
+        if let Some(first) = world.members(group as usize).first() {
+            name.include(&self.label(world, *first));
         }
-        if CallRole::of(template.kind).is_job_source() {
-            return Form::Buffer;
+        min.x = min.x.max(name.wrapped);
+        if name.whole > min.x {
+            min.y = min.y.max(2.0 * LINE_HEIGHT + 5.0);
         }
-        // A consumer's jobs run outside its inbox, so its slots would always be empty.
-        let serves = CallRole::of(template.kind) != CallRole::Worker
-            && matches!(glyph_for_kind(template.kind).1, Family::Work | Family::Storage);
-        if serves && template.machine.service.median() > Micros::ZERO { Form::Worker } else { Form::Plain }
+        [min, max]
     }
 
     /// Returns the groups of each tier, from the clients on.
@@ -233,7 +213,7 @@ impl Layout {
         for groups in self.groups_by_tier(plan, world) {
             let mut tier = Tier { groups, nodes: Vec::new(), min: Point::default(), max: Point::default() };
             for &group in &tier.groups {
-                let [min, max] = self.form_of(world, group).sizes(self.card_groups().box_height);
+                let [min, max] = self.size_limits(world, group);
                 tier.min = larger(tier.min, self.turned(min));
                 tier.max = larger(tier.max, self.turned(max));
                 tier.nodes.extend(world.members(group as usize).iter().filter(|id| self.anchor(**id) == **id));
@@ -258,15 +238,11 @@ impl Layout {
             let spaces = (lines - 1.0) * MIN_SPACE;
             sizes.push((lines * tier.min.x + spaces, lines * tier.max.x + spaces));
         }
-        // A row keeps a line for its names before the links get longer.
-        let with_names = Vec::from_iter(sizes.iter().map(|(min, max)| (min.max(TWO_LINES + 1.0), *max)));
-        let mut all_named = with_names.clone();
-        // The numbers alone do not identify the nodes of a row that has several groups.
-        for ((min, _), tier) in all_named.iter_mut().zip(&tiers).filter(|(_, tier)| tier.groups.len() > 1) {
-            *min = min.max(tier.lines(room.y) * (TWO_LINES + MIN_SPACE));
-        }
-        let places = [all_named, with_names, sizes].iter().find_map(|sizes| divide(room.x, sizes, MIN_ROW_GAP))?;
-        self.headings.clear();
+        // A row keeps a line for its slots before the links get longer.
+        let with_slots = Vec::from_iter(sizes.iter().map(|(min, max)| (min.max(TWO_LINES + 1.0), *max)));
+        let places = [with_slots, sizes].iter().find_map(|sizes| divide(room.x, sizes, MIN_ROW_GAP))?;
+        self.bodies.clear();
+        self.cards.fitted_zoom = 1.0;
         self.bounds = None;
         for (index, (tier, (center, size))) in tiers.iter().zip(places).enumerate() {
             let lines = tier.lines(room.y);
@@ -279,10 +255,11 @@ impl Layout {
             let cell = self.turned(Point::new(pitch.x - MIN_SPACE, pitch.y - space));
             for &group in &tier.groups {
                 let form = self.form_of(world, group);
-                let [_, max] = form.sizes(self.card_groups().box_height);
+                let [_, max] = self.size_limits(world, group);
                 let half_size = Point::new(0.5 * cell.x.min(max.x), 0.5 * cell.y.min(max.y));
                 let home = homes.as_ref().map_or(0.0, |homes| homes[index].0);
-                self.board.groups.insert(group, Seat { form, half_size, home });
+                self.board.homes.insert(group, home);
+                self.bodies.insert(group, Body { form, half_size });
             }
             for (seat, &id) in tier.nodes.iter().enumerate() {
                 let along = center + pitch.x * ((seat / per_line) as f32 - 0.5 * (lines - 1.0));

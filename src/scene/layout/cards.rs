@@ -1,15 +1,22 @@
-//! The size of the cards that nodes are drawn as. It is the largest at which their links still show messages.
+//! The size of the bodies outside a board. It is the largest at which their links still show messages.
 
-use crate::scene::fit::{fit, glyph_scale};
-use crate::scene::geometry::Point;
+use crate::model::World;
+use crate::scene::layout::fit::{fit, glyph_scale};
+use crate::scene::output::geometry::Point;
 use crate::scene::view::View;
 
-use super::{Footprint, Layout};
+use super::bodies::{Body, Form};
+use super::{Footprint, Layout, LayoutKind};
 
 /// The widths that are tried, and the lowest card, in pixels.
 const WIDTHS: [f32; 7] = [230.0, 200.0, 172.0, 148.0, 128.0, 110.0, 92.0];
 const MIN_HEIGHT: f32 = 44.0;
-const MAX_WIDTH_IN_PLAY: f32 = 148.0;
+/// The widest card of a run in which no story slows the messages down.
+const MAX_UNNARRATED_WIDTH: f32 = 148.0;
+/// The sizes that are tried for a body without a subject, and the width of one without slots.
+const STATION_SIZES: [(f32, f32); 6] =
+    [(190.0, 74.0), (150.0, 66.0), (120.0, 62.0), (120.0, 44.0), (96.0, 44.0), (72.0, 40.0)];
+const PLAIN_WIDTH: f32 = 110.0;
 /// The widest phone, and the widest other card on a canvas with phones.
 const MAX_PHONE_WIDTH: f32 = 172.0;
 const MAX_BOX_BESIDE_PHONES: f32 = 140.0;
@@ -20,8 +27,10 @@ const LINK_SHARE: f32 = 0.14;
 const LINK_LENGTHS: (f32, f32) = (26.0, 120.0);
 /// What is left of that gap on a canvas that is too small for it.
 const SHORT_LINK_SHARE: f32 = 0.4;
-/// In Play the messages are the subject, so every link gets this much if it can.
-const PLAY_LINK_SHARE: f32 = 1.2;
+/// The least of it that is left after icons have become bodies.
+const STATION_LINK_SHARE: f32 = 0.7;
+/// Without a story, many messages travel at once, so every link gets this much if it can.
+const LONG_LINK_SHARE: f32 = 1.2;
 /// The gap between neighbors that have no link.
 const NEIGHBOR_GAP: f32 = 10.0;
 /// Round shapes whose centers are this far apart have room for a message between them, in pixels.
@@ -46,32 +55,18 @@ pub(crate) struct CardGroups {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cards {
     groups: CardGroups,
-    /// Half the width and the height, or `None` if there is no room.
-    half_size: Option<Point>,
+    /// The zoom at which the bodies have their size.
+    pub fitted_zoom: f32,
     /// The layout's key and the uncovered size of the canvas for which the size was chosen.
-    chosen_for: Option<(u64, f32, f32)>,
+    pub chosen_for: Option<(u64, f32, f32)>,
 }
 
 impl Layout {
-    /// Returns half the width and the height of the cards of a group, in pixels, if it is drawn as cards.
-    pub(crate) fn card_half_size(&self, template: u32) -> Option<Point> {
-        if self.is_board() {
-            let seat = self.board.groups.get(&template)?;
-            return (seat.form != super::Form::Stack).then_some(seat.half_size);
-        }
-        let groups = &self.cards.groups;
-        if !groups.templates.contains(&template) {
-            return None;
-        }
-        let half = self.cards.half_size?;
-        if groups.phones.is_empty() || groups.phones.contains(&template) {
-            return Some(half);
-        }
-        Some(Point::new(half.x.min(MAX_BOX_BESIDE_PHONES * 0.5), half.y.min(groups.box_height * 0.5)))
-    }
-
-    pub(crate) fn has_cards(&self) -> bool {
-        self.is_board() || self.cards.half_size.is_some()
+    /// Returns the factor by which bodies shrink with a camera that has zoomed out, or `None` if they become icons.
+    pub(in crate::scene) fn body_scale(&self, view: &View) -> Option<f32> {
+        const MIN_SCALE: f32 = 0.8;
+        let scale = (view.camera.zoom / self.cards.fitted_zoom).min(1.0);
+        (scale >= MIN_SCALE).then_some(scale)
     }
 
     pub(crate) fn card_groups(&self) -> &CardGroups {
@@ -79,37 +74,89 @@ impl Layout {
     }
 
     pub(crate) fn set_card_groups(&mut self, groups: CardGroups) {
-        self.cards = Cards { groups, ..Cards::default() };
+        self.cards.groups = groups;
+        self.cards.chosen_for = None;
     }
 
     /// Chooses the size of the cards for a canvas. Call it after [`Layout::update`].
-    pub(crate) fn size_cards(&mut self, view: &View) {
+    pub(crate) fn size_cards(&mut self, world: &World, view: &View) {
         let room = Point::new(view.width, view.height - view.insets.top - view.insets.bottom);
         if self.cards.chosen_for.replace((self.key, room.x, room.y)) == Some((self.key, room.x, room.y)) {
             return;
         }
-        let is_possible = !self.cards.groups.templates.is_empty() && (1..=MAX_SHAPES).contains(&self.footprints.len());
-        // Short links are better than no cards.
-        let link_shares: &[f32] =
-            if self.focus.is_play { &[PLAY_LINK_SHARE, 1.0, SHORT_LINK_SHARE] } else { &[1.0, SHORT_LINK_SHARE] };
-        self.cards.half_size = if is_possible {
-            link_shares.iter().find_map(|share| self.largest_cards(view, room, *share))
-        } else {
-            None
-        };
+        self.bodies.clear();
+        if !(1..=MAX_SHAPES).contains(&self.footprints.len()) {
+            return;
+        }
+        let link_share = self.add_subject(world, view, room).unwrap_or(1.0);
+        // The peers of a ring are round, so that their timers run around them.
+        if !matches!(self.kind, LayoutKind::Ring | LayoutKind::Force) {
+            self.add_stations(world, view, room, link_share);
+        }
+        self.cards.fitted_zoom = fit(view, self).0.zoom;
     }
 
-    fn largest_cards(&mut self, view: &View, room: Point, link_share: f32) -> Option<Point> {
+    /// Gives the subject the largest cards that fit. Returns the share of their length that the links keep.
+    fn add_subject(&mut self, world: &World, view: &View, room: Point) -> Option<f32> {
+        if self.cards.groups.templates.is_empty() {
+            return None;
+        }
+        // Short links are better than no cards.
+        let link_shares: &[f32] =
+            if self.focus.is_step { &[1.0, SHORT_LINK_SHARE] } else { &[LONG_LINK_SHARE, 1.0, SHORT_LINK_SHARE] };
+        for &share in link_shares {
+            if let Some(half_size) = self.largest_cards(world, view, room, share) {
+                self.set_subject_size(world, half_size);
+                return Some(share);
+            }
+        }
+        self.bodies.clear();
+        None
+    }
+
+    fn set_subject_size(&mut self, world: &World, half: Point) {
+        let groups = &self.cards.groups;
+        let beside_phones = Point::new(half.x.min(MAX_BOX_BESIDE_PHONES * 0.5), half.y.min(groups.box_height * 0.5));
+        for &group in &groups.templates {
+            let Some(form) = self.subject_form(world, group) else { continue };
+            let half_size = if form == Form::Phone || groups.phones.is_empty() { half } else { beside_phones };
+            self.bodies.insert(group, Body { form, half_size });
+        }
+    }
+
+    /// Gives the other groups the largest bodies that fit, if any do.
+    fn add_stations(&mut self, world: &World, view: &View, room: Point, link_share: f32) {
+        let mut names = self.name_widths.clone();
+        names.retain(|group, _| !self.bodies.contains_key(group));
+        for share in [link_share.min(1.0), link_share.min(STATION_LINK_SHARE)] {
+            for (width, height) in STATION_SIZES {
+                for (&group, name) in names.iter() {
+                    let form = self.station_form(world, group);
+                    let width = if form == Form::Plain { width.min(PLAIN_WIDTH.max(name.whole + 12.0)) } else { width };
+                    self.bodies.insert(
+                        group,
+                        Body { form, half_size: Point::new(0.5 * width.max(name.wrapped), 0.5 * height) },
+                    );
+                }
+                if self.has_room_for_cards(view, room, share) {
+                    return;
+                }
+            }
+        }
+        self.bodies.retain(|_, body| !body.form.is_station());
+    }
+
+    fn largest_cards(&mut self, world: &World, view: &View, room: Point, link_share: f32) -> Option<Point> {
         let preferred = self.cards.groups.height;
         let mut best: Option<(Point, f32)> = None;
         let mut widest = if self.cards.groups.phones.is_empty() { f32::MAX } else { MAX_PHONE_WIDTH };
-        if self.focus.is_play {
-            widest = MAX_WIDTH_IN_PLAY;
+        if !self.focus.is_step {
+            widest = MAX_UNNARRATED_WIDTH;
         }
         for width in WIDTHS.into_iter().filter(|width| *width <= widest) {
             let heights = HEIGHT_SHARES.into_iter().map(|share| (preferred * share).max(MIN_HEIGHT));
             let fitting = heights.map(|height| Point::new(width * 0.5, height * 0.5)).find(|half| {
-                self.cards.half_size = Some(*half);
+                self.set_subject_size(world, *half);
                 self.has_room_for_cards(view, room, link_share)
             });
             // A card that loses lines says less than one that is narrow.

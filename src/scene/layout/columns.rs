@@ -1,7 +1,7 @@
 //! The arrangement that a lesson step declares: columns of named nodes and groups.
 
 use crate::model::World;
-use crate::scene::geometry::{Point, clamp};
+use crate::scene::output::geometry::{Point, clamp};
 use crate::sim::{CompactSort, NodeId};
 
 use super::{Aspect, COLUMN_GAP, Layout, LayoutKind, Plan};

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::model::{Node, World};
-use crate::scenario::{Document, Group, StoryFrame};
+use crate::scenario::{Run, StoryFrame};
 use crate::sim::{CompactSort, NodeId, SortedMap};
 
 use super::{COLUMN_GAP, Plan, PlanGroup};
@@ -21,10 +21,10 @@ pub(crate) struct Focus {
     pub departed: Vec<(NodeId, u32)>,
     /// The groups that have a button to add a node.
     pub openings: Vec<u32>,
-    /// Whether it is the picture of a lesson step.
+    /// Whether it is a lesson step, whose story chooses what to point out.
     pub is_step: bool,
-    /// Whether it is the picture of Play.
-    pub is_play: bool,
+    /// Whether tiers may fill the canvas as a board, because no story or link says where their nodes are.
+    pub allows_board: bool,
     /// The names of the nodes and groups in each column. If there are any, they replace the plan's layout.
     pub columns: Vec<Vec<String>>,
     pub frames: Vec<Frame>,
@@ -47,29 +47,24 @@ impl From<&StoryFrame> for Frame {
 }
 
 /// A design stacks a group with more replicas than this, and all groups once it has more nodes than that.
-const MAX_UNSTACKED_REPLICAS: usize = 8;
+const MAX_UNSTACKED_REPLICAS: usize = 12;
 const MAX_UNSTACKED_NODES: u32 = 36;
 
-/// The number of replicas above which each group of a design is drawn as a stack, by template.
-#[derive(Clone, Debug)]
-pub(crate) struct Stacking(Vec<usize>);
-
-impl Stacking {
-    pub fn of(document: &Document) -> Stacking {
-        let is_large = document.groups.iter().map(|group| group.count).sum::<u32>() > MAX_UNSTACKED_NODES;
-        let limit = |group: &Group| match group.zones.len() {
-            // A stack could not show which replica is in which region.
-            2.. => usize::MAX,
-            _ if is_large => 1,
-            _ => MAX_UNSTACKED_REPLICAS,
-        };
-        Stacking(document.groups.iter().filter(|_| document.is_design()).map(limit).collect())
+/// Returns the templates of the groups that a design draws as stacks.
+pub(crate) fn large_groups(run: &Run) -> Vec<u32> {
+    if !run.document().is_design() {
+        return Vec::new();
     }
-
-    pub fn focus(&self, world: &World) -> Focus {
-        let stacked = (0..).zip(&self.0).filter(|(template, limit)| world.members(*template as usize).len() > **limit);
-        Focus { stacked: stacked.map(|(template, _)| template).collect(), ..Focus::default() }
+    let is_large = run.groups().map(|(_, group)| group.count).sum::<u32>() > MAX_UNSTACKED_NODES;
+    let limit = if is_large { 1 } else { MAX_UNSTACKED_REPLICAS };
+    let mut stacked = Vec::new();
+    for (template, group) in run.groups() {
+        // A stack could not show which replica is in which region.
+        if group.zones.len() <= 1 && run.world.members_of(template).len() > limit {
+            stacked.push(template.raw());
+        }
     }
+    stacked
 }
 
 impl Focus {

@@ -1,9 +1,9 @@
 //! What the camera must know about a small layout to fill the canvas without crowding or clipping anything.
 
 use crate::model::{Family, World};
-use crate::scene::geometry::{Point, length};
-use crate::scene::glyph;
-use crate::scene::text::{node_label, text_width};
+use crate::scene::nodes::glyph;
+use crate::scene::output::geometry::{Point, length};
+use crate::scene::output::text::{node_label, text_width};
 use crate::sim::NodeId;
 
 use super::{Layout, MAX_ROUTED_NODES, Plan};
@@ -21,7 +21,7 @@ pub(in crate::scene) struct Footprint {
     /// The width of the name at a font size of 1, or 0 if the name is not shown.
     pub name_width: f32,
     pub has_status: bool,
-    /// The group of a node that is drawn on its own.
+    /// Its group, unless the place is vacant.
     pub template: Option<u32>,
     /// Whether it has a link within its group.
     pub has_peers: bool,
@@ -59,15 +59,18 @@ impl Layout {
     pub(super) fn measure(&mut self, plan: &Plan, world: &World) {
         self.footprints.clear();
         self.tightest_gaps.clear();
+        self.name_widths.clear();
         if self.shapes(world).nth(MAX_ROUTED_NODES).is_some() {
             return;
         }
         let mut footprints = Vec::new();
+        let mut labels = Vec::new();
         for (id, node, at) in self.shapes(world) {
             let (glyph, family) = glyph::glyph_for_kind(node.kind);
             let name_width = if self.is_packed(id) { 0.0 } else { text_width(&self.label(world, id), 1.0) };
             let has_status = family != Family::People || self.anchors.contains_key(&id);
-            let template = (!self.anchors.contains_key(&id)).then_some(node.template);
+            let template = Some(node.template);
+            labels.push((node.template, self.label(world, id)));
             let has_peers = node.links.iter().any(|link| world.group_index(link.to) == template);
             footprints.push(Footprint {
                 at,
@@ -77,6 +80,9 @@ impl Layout {
                 template,
                 has_peers,
             });
+        }
+        for (template, label) in labels {
+            self.name_widths.or_default(template).include(&label);
         }
         for (id, _) in self.focus.vacancies() {
             let name_width = text_width(world.name(id), 1.0);

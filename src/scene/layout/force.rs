@@ -5,7 +5,7 @@
 //! It uses only `+ − × ÷` and square roots, from fixed initial positions, so the result is the same on every platform.
 
 use crate::model::World;
-use crate::scene::geometry::{Point, clamp, length};
+use crate::scene::output::geometry::{Point, clamp, length};
 use crate::sim::NodeId;
 
 use super::{Layout, PositionFn};

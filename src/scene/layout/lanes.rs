@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 use crate::model::{Node, World};
-use crate::scene::geometry::Point;
+use crate::scene::output::geometry::Point;
 use crate::sim::{NodeId, SortedMap};
 
 use super::{Aspect, COLUMN_GAP, Layout, LayoutKind};

@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use crate::model::World;
-use crate::scene::geometry::{Point, length};
+use crate::scene::output::geometry::{Point, length};
 use crate::sim::{CompactSort, Micros, SortedMap};
 
 use super::shapes::{point_on_circle, radius_for};

@@ -1,6 +1,6 @@
 //! Ring and grid layouts.
 
-use crate::scene::geometry::Point;
+use crate::scene::output::geometry::Point;
 use crate::sim::SortedMap;
 
 use super::{Aspect, Layout, PositionFn};

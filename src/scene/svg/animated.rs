@@ -8,10 +8,10 @@
 use std::fmt::Write;
 use std::ops::Range;
 
-use crate::scene::display_list::{DisplayList, Dot, Mark};
-use crate::scene::geometry::Point;
-use crate::scene::layer::Layer;
-use crate::scene::theme::Theme;
+use crate::scene::output::display_list::{DisplayList, Dot, Mark};
+use crate::scene::output::geometry::Point;
+use crate::scene::output::layer::Layer;
+use crate::scene::output::theme::Theme;
 use crate::sim::RecordId;
 
 use super::palette::Palette;

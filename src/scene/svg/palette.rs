@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use crate::scene::theme::{ColorRole, Rgba, Theme};
+use crate::scene::output::theme::{ColorRole, Rgba, Theme};
 
 pub struct Palette {
     /// `None` to follow the reader's color scheme.

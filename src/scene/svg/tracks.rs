@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use crate::scene::display_list::Dot;
-use crate::scene::geometry::Point;
+use crate::scene::output::display_list::Dot;
+use crate::scene::output::geometry::Point;
 use crate::sim::{RecordId, SortedMap};
 
 use super::sequence::Sequence;

@@ -22,7 +22,7 @@ pub(super) const VIEW: StateView = StateView {
     },
     subjects: SUBJECTS,
     playground_panels: |scope| vec![logs_panel(scope, super::subject::entry_name, known_commit)],
-    default_subject: Some("raft-entries"),
+    default_subject: Some("raft-messages"),
     health: &super::health::HEALTH,
     ..StateView::NONE
 };

@@ -189,7 +189,12 @@ impl Renderer {
     /// Returns whether any view's hit areas changed.
     fn paint_views(&self, with_state: bool) -> bool {
         let mut changed = false;
-        for view in self.views.borrow_mut().iter_mut().filter(|view| with_state || view.kind != ViewKind::State) {
+        for view in self
+            .views
+            .borrow_mut()
+            .iter_mut()
+            .filter(|view| with_state || !matches!(view.kind, ViewKind::State | ViewKind::Both))
+        {
             let hits_changed = self.session.with_player_mut(|player| view.draw(player, self.language.get()));
             changed |= hits_changed && view.kind != ViewKind::Pinned;
         }

@@ -9,12 +9,10 @@ use web_sys::Node;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-use crate::player::{Action, CodeAction, CompareAction, Player, assignment_json, workspace_json};
+use crate::player::{Action, CodeAction, CompareAction, assignment_json, workspace_json};
 use crate::scenario::{Code, Document, Tree, schema};
-use crate::ui::hooks::{Tab, use_language, use_layout, use_selector, use_session, use_session_handle};
+use crate::ui::hooks::{use_language, use_session};
 use crate::ui::scenarios::{self, OnFailure};
-
-use super::widgets::Button;
 
 type CommandHandler = Closure<dyn Fn(String, String)>;
 
@@ -30,10 +28,8 @@ extern "C" {
 pub fn CodeWorkspace() -> Html {
     use_language();
     let session = use_session();
-    let layout = use_layout();
     let host = use_node_ref();
     let document = session.player().timeline().document().clone();
-    let class = classes!("workspace", (!session.player().is_coding()).then(|| layout.sheet_class(Tab::Lesson)));
     let on_command = use_memo((), |()| {
         let session = session.clone();
         CommandHandler::new(move |name: String, argument: String| {
@@ -69,7 +65,7 @@ pub fn CodeWorkspace() -> Html {
             }
         }
     });
-    html! { <div ref={host} {class} /> }
+    html! { <div ref={host} class="workspace" /> }
 }
 
 fn parse_command(name: &str, argument: String) -> Option<Action> {
@@ -81,22 +77,10 @@ fn parse_command(name: &str, argument: String) -> Option<Action> {
         "skip" => CodeAction::RunToEnd(code()?),
         "restore" => CodeAction::RestoreRun,
         "evidence" => CodeAction::ShowEvidence(argument.parse().ok()?),
-        "focus" => CodeAction::Focus(true),
         "compare" => return Some(Action::Compare(CompareAction::Pin)),
         "follow" => return Some(Action::Story(crate::player::StoryAction::FollowViolation(0))),
         "deselect" => return Some(Action::Select(None)),
         "open" => return Some(Action::Open(argument)),
         _ => return None,
     }))
-}
-
-/// Switches between the workspace and the tools. Renders nothing unless the scenario has code.
-#[component]
-pub fn WorkspaceSwitch() -> Html {
-    let session = use_session_handle();
-    let is_coding = use_selector(Player::is_coding);
-    let is_offered = use_selector(|player| player.has_code() && player.editor().is_none() && !player.is_guided());
-    let text = if is_coding { "Tools" } else { "Workspace" };
-    let onclick = session.callback(Action::Code(CodeAction::Focus(!is_coding)));
-    html! { if is_offered { <Button id="workspace" class="command" {text} {onclick} /> } }
 }

@@ -12,7 +12,7 @@ use crate::sim::fixed;
 use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session, use_view_canvas};
 use crate::views::ViewKind;
 
-use super::details::Chart;
+use super::drawer::Chart;
 use super::widgets::Button;
 
 /// The number of changes that are listed.
@@ -50,14 +50,11 @@ pub fn SideName(&SideNameProps { side }: &SideNameProps) -> Html {
 #[derive(Properties, PartialEq)]
 pub struct ComparisonProps {
     #[prop_or_default]
-    pub class: Classes,
-    #[prop_or_default]
     pub embed: bool,
 }
 
-/// Takes the place of the state view.
 #[component]
-pub fn Comparison(ComparisonProps { class, embed }: &ComparisonProps) -> Html {
+pub fn Comparison(ComparisonProps { embed }: &ComparisonProps) -> Html {
     let lang = use_language();
     let session = use_session();
     let overlay = use_overlay();
@@ -78,7 +75,7 @@ pub fn Comparison(ComparisonProps { class, embed }: &ComparisonProps) -> Html {
 
     html! {
         <section
-            class={classes!("state-view", "comparison", status.is_some().then_some("analyzing"), class.clone())}
+            class={classes!("state-view", "comparison", status.is_some().then_some("analyzing"))}
             style={format!("--cursor:{}%", fixed(100.0 * cursor, 1))}
             aria-label={lang.attr("Comparison of two runs")}
             tabindex="0"

@@ -14,10 +14,10 @@ use super::comparison::{Comparison, PinnedRun};
 use super::dock::Dock;
 use super::guide::{Evidence, GuidedStep};
 use super::overlays::Overlays;
-use super::play::{Answer, Health, PlayControls};
-use super::stage::{EmbedStage, Stage};
+use super::play::{Answer, Health};
+use super::stage::Stage;
 use super::state_view::StateView;
-use super::timeline::CompactTimeline;
+use super::timeline::Timeline;
 use super::verdict::Verdict;
 
 #[derive(Properties, PartialEq)]
@@ -44,7 +44,7 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
         <figure class="embed-figure">
             <div class={classes!("panels", layout, place)}>
                 if comparing { <PinnedRun /> }
-                <EmbedStage />
+                <Stage embed=true is_plain=true />
                 if comparing {
                     <Comparison embed=true />
                 } else if player.state_mode() != StateMode::Default {
@@ -52,7 +52,7 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
                 }
             </div>
             <Dock />
-            if *controls != Controls::Hidden { <CompactTimeline /> }
+            if *controls != Controls::Hidden { <Timeline has_speed=true /> }
             <figcaption>
                 <span>{ lang.text(&caption.clone().unwrap_or_else(|| player.embed_caption())) }</span>
                 if timeline.run().violation_count() > 0 && player.screen().is_none_or(|screen| screen.verdict) { <Verdict /> }
@@ -77,7 +77,7 @@ pub fn EmbeddedStep() -> Html {
             <aside class="lesson" aria-label={lang.attr("Lesson")}><GuidedStep is_alone=true /></aside>
             <Stage embed=true />
             <Evidence />
-            <CompactTimeline />
+            <Timeline />
             <OpenInApp />
             <Overlays has_hint=true />
         </figure>
@@ -95,17 +95,17 @@ pub fn EmbeddedPlay(EmbeddedPlayProps { caption }: &EmbeddedPlayProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let document = session.player().timeline().document().clone();
-    let on_start_over = move |()| session.emit(Event::StartOver);
+    let on_start_over = Callback::from(move |()| session.emit(Event::StartOver));
     use_focus_recovery();
     use_document_theme();
 
     html! {
-        <figure class="page calm embedded-play">
+        <figure class="page embedded-play">
             <h1 class="unseen">{ lang.text(&document.title) }</h1>
             <Stage embed=true />
             <Health />
             <Answer />
-            <PlayControls {on_start_over}><OpenInApp /></PlayControls>
+            <Timeline {on_start_over}><OpenInApp /></Timeline>
             if let Some(caption) = caption { <figcaption>{ caption }</figcaption> }
             <Overlays />
         </figure>

@@ -1,157 +1,157 @@
-//! The top bar: the scenario picker, the verdict and the main commands.
+//! The top bar. It has the same controls in the same places on every screen.
 
 use std::rc::Rc;
 
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::player::{Action, CompareAction, GuideAction, Player};
-use crate::scenario::{all_builtins, gallery_categories, gallery_order, title};
-use crate::ui::hooks::{
-    LayoutAction, MenuKind, Overlay, Panel, Tab, use_document, use_language, use_layout, use_overlay, use_selector,
-    use_session_handle,
-};
+use crate::editor::EditCommand;
+use crate::player::{Action, CodeAction, GuideAction, Player};
+use crate::scenario::{GROW_SCENARIO, all_builtins, title};
+use crate::ui::browser::url;
+use crate::ui::hooks::{Overlay, use_document, use_language, use_overlay, use_selector, use_session_handle};
+use crate::ui::services::memory;
+use crate::ui::session::Session;
 
-use super::code::WorkspaceSwitch;
-use super::play::ToolsButton;
-use super::verdict::Verdict;
-use super::widgets::{Button, use_controlled_select};
+use super::widgets::Button;
 
 #[component]
 pub fn Header() -> Html {
     let lang = use_language();
-    let layout = use_layout();
     let overlay = use_overlay();
     let session = use_session_handle();
     let document = use_document();
+    let is_front_page = use_selector(memory::is_front_page);
+    let has_tools = use_selector(Player::has_tools);
+    let latest = use_memo(is_front_page, |_| memory::latest());
 
-    let toggle = |panel| layout.dispatcher().to_callback().reform(move |_| LayoutAction::Toggle(panel));
-    let toggle_lesson = {
+    let is_edited_copy =
+        all_builtins().all(|name| document.name != name) && all_builtins().any(|name| document.title == title(name));
+    let shown_title = if is_edited_copy { tr!("{} (edited)", document.title) } else { document.title.clone() };
+    let build = {
         let session = session.clone();
-        let is_open = layout.lesson_open;
-        toggle(Panel::Lesson).reform(move |event| {
-            // A lesson that is out of sight must not control the run.
-            if is_open {
-                session.dispatch(Action::Guide(GuideAction::Leave));
-            }
-            event
-        })
-    };
-    let shows_code = use_selector(Player::has_code_panel);
-    let first_panel = if shows_code { "Code" } else { "Lesson" };
-    let can_search = !document.checks.is_empty() && !document.is_recording();
-    let find_failure = session.callback(Action::Hunt);
-    let comparing = use_selector(|player| player.pinned().is_some());
-    let compare = session.callback(Action::Compare(if comparing { CompareAction::Unpin } else { CompareAction::Pin }));
-    let open_editor = {
-        let layout = layout.dispatcher();
         move |_| {
-            let edit = session.player().open_edit();
-            session.dispatch(Action::Edit(Rc::new(edit)));
-            layout.dispatch(LayoutAction::ShowTab(Tab::Lesson));
+            if session.player().timeline().document().name == GROW_SCENARIO {
+                return open_editor(&session);
+            }
+            match memory::grown_system() {
+                Some(grown) => memory::resume(&session, grown),
+                None => session.dispatch(Action::Open(GROW_SCENARIO.to_owned())),
+            }
         }
+    };
+    let resume = match (*latest).clone() {
+        Some((title, snapshot)) if is_front_page => {
+            let session = session.clone();
+            let onclick = move |_| memory::resume(&session, snapshot.clone());
+            html! { <Button id="continue" text={tr!("Continue: {title}")} {onclick} /> }
+        }
+        _ => Html::default(),
     };
 
     html! {
         <header class="top">
-            <a class="brand" href="gallery.html" title={lang.attr("All scenarios")}>{ "fault" }<b>{ "line" }</b></a>
-            <h1 class="unseen">{ lang.text(&document.title) }</h1>
-            <ScenarioPicker name={document.name.clone()} title={document.title.clone()} />
-            <Button id="search" class="command" text="Search" title="Find a scenario" onclick={overlay.open_callback(Overlay::Search)} />
-            <Verdict />
-            <span class="grow" />
-            <WorkspaceSwitch />
+            <a class="brand" href={(!is_front_page).then(url::base)}>{ "fault" }<b>{ "line" }</b></a>
+            <Button id="scenario" class="pick" text={shown_title} title="Find a scenario" onclick={overlay.open_callback(Overlay::Search)} />
+            <Button id="new" class="command build" text="Build your own" onclick={build} />
+            <h1 class={if is_front_page && latest.is_none() { "tagline" } else { "unseen" }}>
+                { lang.text(if is_front_page { "See how distributed systems work, and how they fail" } else { &document.title }) }
+            </h1>
+            { resume }
+            <ModeSwitch />
             <Button
-                class="fold"
-                text={first_panel}
-                title={first_panel}
-                pressed={layout.lesson_open}
-                onclick={toggle_lesson}
+                id="tools"
+                class="command"
+                text="Tools"
+                title="Every panel, chart and tool"
+                pressed={has_tools}
+                onclick={session.callback(Action::Tools(!has_tools))}
             />
-            <Button
-                class="fold"
-                text="Details"
-                title="Details"
-                pressed={layout.details_open}
-                onclick={toggle(Panel::Details)}
-            />
-            if can_search {
-                <Button
-                    id="find-failure"
-                    class="command"
-                    text="Find a failure"
-                    title="Try random seeds and faults until a property is violated"
-                    onclick={find_failure}
-                />
-            }
-            if !document.is_recording() {
-                <Button
-                    id="compare"
-                    class="command"
-                    text="Compare"
-                    title="Pin this run as A, then change something to see B beside it"
-                    pressed={comparing}
-                    onclick={compare}
-                />
-            }
-            <Button id="new" text="Edit" title="Edit this scenario, or build your own" onclick={open_editor} />
-            <Button id="embed" class="command" text="Embed" onclick={overlay.open_callback(Overlay::Embed)} />
-            <button
-                id="more"
-                class="icon"
-                title={lang.attr("More")}
-                aria-label={lang.attr("More")}
-                aria-haspopup="menu"
-                onclick={overlay.dropdown_callback(MenuKind::More)}
-            >
-                { "⋯" }
-            </button>
-            <ToolsButton />
-            <Button id="share" class="share" onclick={overlay.open_callback(Overlay::Share)}>
-                { lang.text("Share") }
-            </Button>
+            <Button id="share" class="share" text="Share" onclick={overlay.open_callback(Overlay::Share)} />
         </header>
     }
 }
 
-/// The open scenario.
-#[derive(Properties, PartialEq)]
-pub struct ScenarioPickerProps {
-    pub name: AttrValue,
-    pub title: AttrValue,
+pub fn open_editor(session: &Session) {
+    let edit = session.player().open_edit();
+    session.dispatch(Action::Edit(Rc::new(edit)));
 }
 
+/// What the user does with a scenario besides playing with it.
+#[derive(Clone, Copy, PartialEq)]
+enum OtherMode {
+    Lesson,
+    Tasks,
+    Edit,
+}
+
+impl OtherMode {
+    fn of(player: &Player) -> OtherMode {
+        if player.is_guided() {
+            return OtherMode::Lesson;
+        }
+        if player.editor().is_none() && player.has_task_lesson() {
+            return OtherMode::Tasks;
+        }
+        if player.is_draft() || player.timeline().document().lesson.is_none() {
+            OtherMode::Edit
+        } else {
+            OtherMode::Lesson
+        }
+    }
+
+    fn enter(self, session: &Session) {
+        match self {
+            OtherMode::Lesson => switch_sides(session, GuideAction::Focus(true)),
+            OtherMode::Tasks if session.player().has_code() => session.dispatch(Action::Code(CodeAction::Focus(false))),
+            OtherMode::Tasks => session.dispatch(Action::Guide(GuideAction::Leave)),
+            OtherMode::Edit => open_editor(session),
+        }
+    }
+
+    fn leave(self, session: &Session) {
+        match self {
+            OtherMode::Lesson => switch_sides(session, GuideAction::Play),
+            OtherMode::Tasks if session.player().has_code() => session.dispatch(Action::Code(CodeAction::Focus(true))),
+            OtherMode::Tasks => session.dispatch(Action::Guide(GuideAction::Play)),
+            OtherMode::Edit => {
+                session.dispatch(Action::Edit(Rc::new(EditCommand::Leave)));
+                // This belongs to the same history entry.
+                session.update(|player| {
+                    player.dispatch(Action::Select(None));
+                    player.dispatch(Action::Guide(GuideAction::Play));
+                });
+            }
+        }
+    }
+}
+
+/// Returns to the run on the other side of the switch, or else starts one.
+fn switch_sides(session: &Session, start: GuideAction) {
+    let other_side = memory::other_side(&session.player());
+    match other_side {
+        Some(snapshot) => memory::resume(session, snapshot),
+        None => session.dispatch(Action::Guide(start)),
+    }
+}
+
+/// Shows the current mode beside a button for the other one.
 #[component]
-pub fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
+fn ModeSwitch() -> Html {
     let lang = use_language();
     let session = use_session_handle();
-    let select = use_node_ref();
-    let open = session.callback_with(|select: HtmlSelectElement| Action::Open(select.value()));
-    let onchange = use_controlled_select(&select, props.name.clone(), Vec::new(), open);
-
-    let option = |name: &str, title: &str| {
-        html! {
-            <option value={name.to_owned()} selected={props.name == name} lang={lang.fallback_tag(title)}>
-                { lang.attr(title) }
-            </option>
-        }
-    };
-    let custom = gallery_order().all(|(_, name)| props.name != name).then(|| {
-        let is_edited_copy = all_builtins().any(|name| props.title == title(name) && props.name != name);
-        option(&props.name, &if is_edited_copy { tr!("{} (edited)", props.title) } else { props.title.to_string() })
-    });
+    let is_playing =
+        use_selector(|player| matches!(super::page::Panel::of(player), None | Some(super::page::Panel::Code)));
+    let other = use_selector(OtherMode::of);
+    let name = if other == OtherMode::Edit { "Edit" } else { "Lesson" };
+    let onclick = move |_| if is_playing { other.enter(&session) } else { other.leave(&session) };
+    let (current, next) = if is_playing { ("Play mode", name) } else { (name, "Play mode") };
+    // "Play" alone would be translated as the playback button is.
+    let word = |text: &str| lang.translate(text).trim_end_matches(" mode").to_owned();
 
     html! {
-        <label class="pick">
-            <span class="unseen">{ lang.text("Scenario") }</span>
-            <select ref={select} id="scenario" {onchange}>
-                for (category, names) in gallery_categories() {
-                    <optgroup label={lang.attr(category)}>
-                        { for names.iter().map(|name| option(name, title(name))) }
-                    </optgroup>
-                }
-                { custom }
-            </select>
-        </label>
+        <span class={classes!("modes", is_playing.then_some("playing"))}>
+            <b aria-current="true">{ word(current) }</b>
+            <button id="mode" aria-label={lang.attr(next)} {onclick}>{ word(next) }</button>
+        </span>
     }
 }

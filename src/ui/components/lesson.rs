@@ -1,96 +1,12 @@
-//! The lesson panel.
+//! A lesson of tasks, and a scenario's simplifications.
 
 use yew::prelude::*;
 
-use crate::player::{
-    Action, CompareAction, GuideAction, Player, StepModel, TaskModel, lesson_steps, step_comparison, step_parameters,
-};
+use crate::player::{Action, CompareAction, StepModel, TaskModel, lesson_steps, step_comparison, step_parameters};
 use crate::scenario::{course, paper, title};
-use crate::ui::hooks::{
-    LayoutAction, use_document, use_language, use_layout, use_selector, use_session, use_session_handle,
-};
-use crate::ui::services::remember_mode;
+use crate::ui::hooks::{use_document, use_language, use_session, use_session_handle};
 
-use super::guide::GuidedStep;
 use super::widgets::{Button, Parameters, Prose};
-
-#[component]
-pub fn Lesson() -> Html {
-    let document = use_document();
-    let is_in_step = use_selector(|player| player.guided_step().is_some());
-    let is_guided = use_selector(Player::is_guided);
-
-    html! {
-        if is_in_step {
-            <GuidedStep />
-            if !is_guided { <Presenting /> }
-        } else if document.guided_steps().is_empty() {
-            <TaskLesson />
-        } else {
-            <Invitation />
-        }
-    }
-}
-
-/// Stands in for a guided lesson while the run is not one of its steps.
-#[component]
-fn Invitation() -> Html {
-    let lang = use_language();
-    let session = use_session_handle();
-    let document = use_document();
-    let step = use_selector(Player::lesson_step);
-    let text = if step == 0 { "Start the lesson".to_owned() } else { tr!("Go to step {} of the lesson", step + 1) };
-
-    html! {
-        <div class="lesson-body">
-            <h2>{ lang.text(&document.title) }</h2>
-            <p>{ lang.text(&document.summary) }</p>
-            <Button id="start-lesson" class="invitation" {text} onclick={session.callback(Action::Step(step))} />
-            <p class="ways"><LessonOnly /></p>
-            <Simplifications />
-        </div>
-    }
-}
-
-/// Closes the tools, and shows only what the lesson's step needs. Renders nothing unless the lesson is guided.
-#[component]
-fn LessonOnly() -> Html {
-    let session = use_session_handle();
-    let is_offered = !use_document().guided_steps().is_empty();
-    let onclick = session.callback_with(|_| {
-        remember_mode(true);
-        Action::Guide(GuideAction::Focus(true))
-    });
-    html! { if is_offered { <Button id="lesson-mode" text="Lesson only" title="Show only what the lesson's step needs" {onclick} /> } }
-}
-
-/// The switches for presenting a lesson to an audience.
-#[component]
-fn Presenting() -> Html {
-    let layout = use_layout();
-    let session = use_session_handle();
-    let is_autoplaying = use_selector(Player::is_autoplaying);
-
-    html! {
-        <p class="ways">
-            <LessonOnly />
-            <Button
-                id="hands-free"
-                text="▶ Autoplay"
-                title="Play the lesson and perform its tasks automatically"
-                pressed={is_autoplaying}
-                onclick={session.callback(Action::Lecture(!is_autoplaying))}
-            />
-            <Button
-                id="lecture"
-                text="Large type"
-                title="Large type for a projector (L)"
-                pressed={layout.large_type}
-                onclick={layout.dispatcher().to_callback().reform(|_| LayoutAction::ToggleLargeType)}
-            />
-        </p>
-    }
-}
 
 #[component]
 pub fn Simplifications() -> Html {
@@ -115,9 +31,9 @@ pub fn Simplifications() -> Html {
     }
 }
 
-/// A lesson whose steps share one run and have tasks, or a scenario without a lesson.
+/// A lesson whose steps share one run and have tasks.
 #[component]
-fn TaskLesson() -> Html {
+pub fn TaskLesson() -> Html {
     let lang = use_language();
     let session = use_session();
     let player = session.player();
@@ -149,14 +65,12 @@ fn TaskLesson() -> Html {
                     <div class="dials"><Parameters models={parameters} /></div>
                 }
                 <StepNavigation scenario={document.name.clone()} {index} count={steps.len()} />
-                <Presenting />
             } else {
                 <h2>{ lang.text(&document.title) }</h2>
             }
             if index == 0 || steps.is_empty() {
                 <p class="summary">{ lang.text(&document.summary) }</p>
             }
-            <Simplifications />
         </div>
     }
 }
@@ -239,39 +153,5 @@ fn StepNavigation(StepNavigationProps { scenario, index, count }: &StepNavigatio
                 }
             </Button>
         </nav>
-    }
-}
-
-/// Keeps the current task in view on a narrow screen, whichever tab is open.
-#[component]
-pub fn TaskBar() -> Html {
-    let lang = use_language();
-    let layout = use_layout();
-    let session = use_session();
-    let player = session.player();
-    let (steps, index) = (lesson_steps(&player), player.lesson_step());
-    let has_tasks = player.timeline().document().guided_steps().is_empty();
-    let Some(StepModel { tasks, .. }) = steps.get(index).filter(|_| has_tasks) else { return Html::default() };
-
-    let pending = tasks.iter().find(|task| !task.done);
-    let show_task = Callback::from(move |_| layout.dispatch(LayoutAction::ShowCurrentTask));
-    let (content, onclick) = match pending {
-        Some(task) => (html! { <Prose parts={task.text.clone()} /> }, show_task),
-        None if index + 1 < steps.len() => {
-            (html! { <span>{ lang.text("Done. Next step →") }</span> }, session.callback(Action::Step(index + 1)))
-        }
-        None => (html! { <span>{ lang.text("All tasks are done.") }</span> }, show_task),
-    };
-
-    html! {
-        <button class={classes!("errand", pending.is_none().then_some("done"))} {onclick}>
-            <span class="tick" aria-hidden="true" />
-            <span class="doing">{ content }</span>
-            if tasks.len() > 1 {
-                <span class="sum">
-                    { format!("{}/{}", tasks.iter().filter(|task| task.done).count(), tasks.len()) }
-                </span>
-            }
-        </button>
     }
 }

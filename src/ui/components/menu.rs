@@ -1,24 +1,14 @@
 //! Context menus and dropdown menus.
 
-use std::rc::Rc;
-
 use yew::prelude::*;
 
-use crate::editor::EditCommand;
-use crate::player::{self, Action, CompareAction, MenuEntry, Player};
-use crate::scene::Theme;
-use crate::sim::{RngPurpose, RngStream};
+use crate::player::{self, MenuEntry, Player};
 use crate::ui::browser::dom;
-use crate::ui::hooks::{
-    LayoutAction, MenuAnchor, MenuKind, Overlay, Tab, use_language, use_layout, use_overlay, use_session,
-};
+use crate::ui::hooks::{MenuAnchor, MenuKind, use_language, use_overlay, use_session};
 
 /// The room reserved for the menu when keeping it inside the viewport, in pixels.
 const WIDTH: usize = 260;
 const ROW_HEIGHT: usize = 40;
-
-/// The number of items in [`MoreItems`].
-const MORE_ITEMS: usize = 10;
 
 /// The items that the arrow keys visit.
 const VISIBLE_ITEMS: &str = ":is(button, a)";
@@ -106,10 +96,7 @@ pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
     let oncontextmenu = overlay.close_callback().reform(|event: MouseEvent| event.prevent_default());
 
     // The position assumes collapsed groups. If expanding one moved the menu, a second click would hit another item.
-    let rows = match kind {
-        MenuKind::More => MORE_ITEMS,
-        _ => groups.len() + entries.iter().filter(|(entry, _)| entry.group.is_empty()).count(),
-    };
+    let rows = groups.len() + entries.iter().filter(|(entry, _)| entry.group.is_empty()).count();
     let (x, y, height) = (anchor.position.0 as i64, anchor.position.1 as i64, 20 + ROW_HEIGHT * rows);
     let style =
         format!("left: max(4px, min({x}px, 100vw - {WIDTH}px)); --top: max(4px, min({y}px, 100dvh - {height}px))");
@@ -123,7 +110,6 @@ pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
                 {oncontextmenu}
             />
             <div ref={menu} class="menu" role="menu" ~style={style} {onpointerdown} {onkeydown}>
-                if kind == MenuKind::More { <MoreItems on_choose={&choose} /> }
                 { items("") }
                 for group in groups {
                     <div role="group">
@@ -143,79 +129,6 @@ pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct MoreItemsProps {
-    on_choose: Callback<Action>,
-}
-
-/// The items of the header's overflow menu.
-#[component]
-fn MoreItems(MoreItemsProps { on_choose }: &MoreItemsProps) -> Html {
-    let lang = use_language();
-    let layout = use_layout();
-    let overlay = use_overlay();
-    let session = use_session();
-    let player = session.player();
-
-    let seed = player.timeline().seed();
-    // Deriving the next seed from this one keeps a sequence of clicks reproducible.
-    let next_seed = RngStream::new(seed, RngPurpose::Faults).bits() & 0xffff;
-    let (theme_label, other_theme) = match player.view().theme {
-        Theme::Dark => ("Light theme", Theme::Light),
-        Theme::Light => ("Dark theme", Theme::Dark),
-    };
-    let choose = |action: Action| on_choose.reform(move |_| action.clone());
-    let open_editor = on_choose.reform(move |_| {
-        layout.dispatch(LayoutAction::ShowTab(Tab::Lesson));
-        Action::Edit(Rc::new(EditCommand::Begin))
-    });
-    let item = |id: &'static str, label: &str, title: &str, hint: &str, onclick: Callback<MouseEvent>| {
-        html! {
-            <button {id} role="menuitem" title={lang.attr(title)} {onclick}>
-                <span>{ lang.text(label) }</span>
-                if !hint.is_empty() { <kbd>{ hint }</kbd> }
-            </button>
-        }
-    };
-    let items: [Html; MORE_ITEMS] = [
-        item("begin", "New scenario", "Build your own scenario", "", open_editor),
-        item(
-            "reseed",
-            "New seed",
-            "The seed determines every random choice, so the same seed gives the same run",
-            &format!("{seed:x}"),
-            choose(Action::Reseed(next_seed)),
-        ),
-        item(
-            "hunt",
-            "Find a failure",
-            "Try random seeds and faults until a property is violated",
-            "H",
-            choose(Action::Hunt),
-        ),
-        item(
-            "pin",
-            if player.pinned().is_some() { "Pin this run as A" } else { "Compare" },
-            "Pin this run as A, then change something to see B beside it",
-            "",
-            choose(Action::Compare(CompareAction::Pin)),
-        ),
-        item("theme", theme_label, "Switch the color theme", "", choose(Action::Theme(other_theme))),
-        item("language", "Language", "Language", "文", overlay.open_callback(Overlay::Languages)),
-        item(
-            "keys",
-            "Shortcuts and legend",
-            "Keyboard shortcuts and the symbols on the canvas",
-            "?",
-            overlay.open_callback(Overlay::Help),
-        ),
-        item("find", "Find a scenario", "Search by topic", "", overlay.open_callback(Overlay::Search)),
-        html! { <a role="menuitem" href="glossary.html">{ lang.text("Glossary") }</a> },
-        html! { <a role="menuitem" href="gallery.html">{ lang.text("All scenarios") }</a> },
-    ];
-    items.into_iter().collect()
-}
-
 fn palette(player: &Player) -> Vec<(MenuEntry, &'static str)> {
     let (world, document) = (&player.timeline().run().world, player.timeline().document());
     let entries = player::palette(document).into_iter();
@@ -228,7 +141,6 @@ fn entries(kind: MenuKind, player: &Player) -> Vec<(MenuEntry, &'static str)> {
         MenuKind::Palette => return palette(player),
         MenuKind::Arrange => player::layout_menu(player),
         MenuKind::Target(target) => player::menu(player, target),
-        MenuKind::More => Vec::new(),
     };
     entries.into_iter().map(|entry| (entry, "")).collect()
 }

@@ -2,10 +2,9 @@
 
 mod code;
 mod comparison;
-mod design_summary;
-mod details;
 mod dialogs;
 mod dock;
+mod drawer;
 mod editor;
 mod embed_page;
 mod follow;
@@ -21,7 +20,6 @@ mod page;
 mod play;
 mod stage;
 mod state_view;
-mod tabs;
 mod timeline;
 mod verdict;
 mod widgets;

@@ -2,10 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Notice, Severity, inspector, menu, parse_markup};
-use crate::ui::hooks::{
-    Tool, use_document, use_language, use_pointer_wording, use_selector, use_session, use_session_handle, use_stage,
-};
+use crate::player::{Action, Notice, Severity, parse_markup};
+use crate::ui::hooks::{use_document, use_language, use_pointer_wording, use_selector, use_session_handle, use_stage};
 
 use super::widgets::{Button, Prose};
 
@@ -54,6 +52,8 @@ pub fn Notices(&NoticesProps { has_hint }: &NoticesProps) -> Html {
 /// Explains the active tool, or else shows the scenario's hint until the user has done something.
 #[component]
 fn Hint() -> Html {
+    let lang = use_language();
+    let word = use_pointer_wording();
     let stage = use_stage();
     let hint = &use_document().hint;
     let has_notice = use_selector(|player| !player.notices().is_empty());
@@ -66,8 +66,11 @@ fn Hint() -> Html {
     });
 
     html! {
-        if let Some(tool) = stage.tool() {
-            <ToolHint {tool} is_brief={has_notice} />
+        if stage.draws_partition() {
+            <p class="hint held">
+                <span>{ word(&lang.translate("Drag a line between the nodes. Click the line to heal it")) }</span>
+                <Button text="×" label="Cancel the tool" onclick={move |_| stage.set_draws_partition(false)} />
+            </p>
         } else if is_untouched && !hint.is_empty() && !has_notice {
             <p class="hint"><Prose parts={parse_markup(hint)} /></p>
         }
@@ -79,43 +82,5 @@ fn tone_class(severity: Severity) -> &'static str {
         Severity::Quiet => "quiet",
         Severity::Good => "good",
         Severity::Warn => "warn",
-    }
-}
-
-#[derive(Properties, PartialEq)]
-struct ToolHintProps {
-    tool: Tool,
-    /// Leaves the room to a notice.
-    is_brief: bool,
-}
-
-/// Explains the active tool, and offers to apply it to the selection.
-#[component]
-fn ToolHint(ToolHintProps { tool, is_brief }: &ToolHintProps) -> Html {
-    let lang = use_language();
-    let session = use_session();
-    let stage = use_stage();
-    let word = use_pointer_wording();
-    let player = session.player();
-
-    let selected = player.view().selected;
-    let applies_to = |target: &_| {
-        menu(&player, *target).iter().any(|entry| tool.key.is_some() && entry.key == tool.key && entry.idle.is_none())
-    };
-    let applicable = selected.filter(applies_to).and_then(|target| inspector(&player, target));
-    let apply = {
-        let stage = stage.clone();
-        move |_| stage.click(selected)
-    };
-
-    html! {
-        <p class="hint held">
-            <b>{ lang.text(tool.name) }</b>
-            if !is_brief {
-                <span>{ lang.text(&word(&lang.translate(tool.hint))) }</span>
-                if let Some(selection) = applicable { <Button text={selection.title} onclick={apply} /> }
-            }
-            <Button text="×" label="Cancel the tool" onclick={move |_| stage.toggle_tool(None)} />
-        </p>
     }
 }

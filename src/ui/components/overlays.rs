@@ -4,9 +4,7 @@ use yew::prelude::*;
 
 use crate::ui::hooks::{Overlay, use_overlay};
 
-use super::dialogs::{
-    BreakpointsDialog, Destination, HelpDialog, LanguageDialog, ReportDialog, SearchDialog, ShareDialog,
-};
+use super::dialogs::{BreakpointsDialog, HelpDialog, LanguageDialog, ReportDialog, SearchDialog, ShareDialog};
 use super::menu::Menu;
 use super::notices::Notices;
 
@@ -21,8 +19,7 @@ pub struct OverlaysProps {
 #[component]
 pub fn Overlays(&OverlaysProps { has_hint }: &OverlaysProps) -> Html {
     let overlay = use_overlay().current().map(|overlay| match overlay {
-        Overlay::Share => html! { <ShareDialog destination={Destination::Link} /> },
-        Overlay::Embed => html! { <ShareDialog destination={Destination::OwnSite} /> },
+        Overlay::Share => html! { <ShareDialog /> },
         Overlay::Report => html! { <ReportDialog /> },
         Overlay::Search => html! { <SearchDialog /> },
         Overlay::Languages => html! { <LanguageDialog /> },

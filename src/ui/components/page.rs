@@ -1,37 +1,67 @@
-//! The layout of the full app.
+//! The layout of the full app: a header, a left panel, the stage, a drawer and a transport.
 
-use web_sys::{Element, HtmlElement};
+use web_sys::Element;
 use yew::prelude::*;
 
 use crate::player::{Action, Player};
 use crate::ui::browser::dom;
 use crate::ui::hooks::{
-    ScrollTarget, Tab, use_document_theme, use_document_title, use_focus_recovery, use_language, use_layout,
-    use_selector, use_session_handle, use_shortcuts, use_stage, use_tab_follows_player,
+    use_document_theme, use_document_title, use_focus_recovery, use_language, use_layout, use_selector,
+    use_session_handle, use_shortcuts, use_stage,
 };
 
 use super::code::CodeWorkspace;
-use super::comparison::{Comparison, PinnedRun};
-use super::design_summary::DesignSummary;
-use super::details::Details;
+use super::comparison::PinnedRun;
 use super::dock::Dock;
+use super::drawer::Drawer;
 use super::editor::Editor;
-use super::guide::{Evidence, GuidedHeader};
+use super::guide::{Evidence, GuidedStep};
 use super::header::Header;
-use super::lesson::{Lesson, TaskBar};
+use super::lesson::TaskLesson;
 use super::overlays::Overlays;
-use super::play::{Answer, Health, PlayControls, PlayHeader};
+use super::play::{Answer, Health};
 use super::stage::Stage;
 use super::state_view::StateView;
-use super::tabs::Tabs;
-use super::timeline::{CompactTimeline, Timeline};
+use super::timeline::Timeline;
 use super::widgets::Button;
+
+/// What the left panel holds.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Panel {
+    Editor,
+    Step,
+    Code,
+    Tasks,
+}
+
+impl Panel {
+    pub fn of(player: &Player) -> Option<Panel> {
+        if player.editor().is_some() {
+            return Some(Panel::Editor);
+        }
+        if player.is_guided() {
+            return Some(Panel::Step);
+        }
+        if player.has_code_panel() {
+            return Some(Panel::Code);
+        }
+        (player.has_task_lesson() && !player.has_play_frame()).then_some(Panel::Tasks)
+    }
+
+    fn class(self) -> &'static str {
+        match self {
+            Panel::Editor => "building",
+            Panel::Step => "guided",
+            Panel::Code => "coding",
+            Panel::Tasks => "with-tasks",
+        }
+    }
+}
 
 #[component]
 pub fn Page() -> Html {
     // These hooks watch every update, so they are kept apart from the layout, which rarely changes.
     use_focus_recovery();
-    use_tab_follows_player();
     use_document_title();
 
     html! { <PageLayout /> }
@@ -39,19 +69,15 @@ pub fn Page() -> Html {
 
 #[component]
 fn PageLayout() -> Html {
-    let lang = use_language();
     let session = use_session_handle();
     let layout = use_layout();
     let shortcuts = use_shortcuts();
-    let editing = use_selector(|player| player.editor().is_some());
-    let comparing = use_selector(|player| player.pinned().is_some());
-    let guided = use_selector(Player::is_guided);
-    let coding = use_selector(Player::is_coding);
-    let calm = use_selector(Player::has_play_frame);
-    let shows_code = use_selector(Player::has_code_panel);
-    let is_design = use_selector(|player| player.timeline().document().is_design());
+    let panel = use_selector(Panel::of);
+    let is_comparing = use_selector(|player| player.pinned().is_some());
+    let has_answers = use_selector(Player::has_play_frame);
+    let has_tools = use_selector(Player::has_tools);
     let stage = use_stage();
-    let (page, lesson, details) = (use_node_ref(), use_node_ref(), use_node_ref());
+    let page = use_node_ref();
 
     // The page itself is focusable, so shortcuts work from the start and after a click on empty space.
     // An answer that was focused on the loading screen keeps the focus.
@@ -60,97 +86,61 @@ fn PageLayout() -> Html {
             dom::focus_ref(page);
         }
     });
-    use_panel_scrolling(&lesson, &details);
     use_document_theme();
 
     let class = classes!(
         "page",
-        (guided || coding).then_some("guided"),
-        coding.then_some("coding"),
-        calm.then_some("calm"),
-        editing.then_some("building"),
-        comparing.then_some("comparing"),
-        (!guided && !coding && !editing && !layout.lesson_open).then_some("no-lesson"),
-        (!layout.details_open).then_some("no-side"),
+        panel.map(Panel::class),
+        has_tools.then_some("with-tools"),
+        is_comparing.then_some("comparing"),
         layout.large_type.then_some("lecture"),
     );
     let skip_to_canvas = Callback::from(move |_| dom::focus_ref(&stage.canvas));
+    // A step has its own way to start again, and so has code.
+    let can_start_over = panel != Some(Panel::Step) && (panel != Some(Panel::Code) || has_tools);
 
     html! {
         <div ref={page} {class} tabindex="-1" onkeydown={shortcuts.onkeydown} onclick={shortcuts.onclick}>
-            if guided || coding {
-                <GuidedHeader />
-            } else {
-                <Button class="skip" text="Skip to the canvas" onclick={skip_to_canvas} />
-                if calm { <PlayHeader /> } else { <Header /> }
-            }
-            if shows_code {
-                <CodeWorkspace />
-            } else if editing || !calm {
-                <aside
-                    ref={lesson}
-                    class={classes!("lesson", (!guided && !calm).then(|| layout.sheet_class(Tab::Lesson)))}
-                    aria-label={lang.attr("Lesson")}
-                >
-                    if editing { <Editor /> } else if is_design { <DesignSummary /> } else { <Lesson /> }
-                </aside>
-            }
-            if comparing { <PinnedRun /> }
-            if calm { <Health /> }
+            if can_start_over { <Button class="skip" text="Skip to the canvas" onclick={skip_to_canvas} /> }
+            <Header />
+            if let Some(panel) = panel { <LeftPanel {panel} /> }
+            if is_comparing { <PinnedRun /> }
+            if has_answers { <Health /> }
             <Stage />
-            if guided {
-                <Evidence />
-                <CompactTimeline />
-            } else if calm {
-                <Answer />
-                <PlayControls on_start_over={session.callback(Action::Restart)} />
-            } else if coding {
-                <StateView />
-                <CompactTimeline />
-            } else {
-                if comparing {
-                    <Comparison class={layout.sheet_class(Tab::State)} />
-                } else if layout.state_open {
-                    <StateView class={layout.sheet_class(Tab::State)} />
-                }
-                <aside ref={details} class="side" aria-label={lang.attr("Details")}>
-                    <Details />
-                </aside>
-                <Dock class={layout.sheet_class(Tab::Views)} />
-                <Timeline />
-                <Tabs />
-                if !editing { <TaskBar /> }
+            if has_answers { <Answer /> }
+            if panel == Some(Panel::Step) { <Evidence /> }
+            if panel == Some(Panel::Code) && !has_tools { <StateView /> }
+            if has_tools {
+                <Drawer />
+                <Dock />
             }
+            <Timeline on_start_over={can_start_over.then(|| session.callback::<()>(Action::Restart))} />
             <Overlays has_hint=true />
         </div>
     }
 }
 
-/// Carries out the layout's scroll requests, and scrolls to the inspector when the selection changes.
-#[hook]
-fn use_panel_scrolling(lesson: &NodeRef, details: &NodeRef) {
-    let selected = use_selector(|player| player.view().selected);
-    use_effect_with((selected, details.clone()), |(_, details)| {
-        if let Some(details) = details.cast::<Element>().filter(|details| !dom::matches(details, ":focus-within")) {
-            details.set_scroll_top(0);
-        }
-    });
-
-    let (lesson, details) = (lesson.clone(), details.clone());
-    let request = use_layout().scroll;
-    use_effect_with(request, move |request| match request.map(|(target, _)| target) {
-        Some(ScrollTarget::LessonTop) => scroll_to(&lesson, ":scope > *"),
-        Some(ScrollTarget::CurrentTask) => scroll_to(&lesson, ".tasks li:not(.done), .tasks li:last-child"),
-        Some(ScrollTarget::DetailsTop) => scroll_to(&details, ":scope > .sheet-shown"),
-        Some(ScrollTarget::Properties) => scroll_to(&details, ".promises"),
-        None => {}
-    });
+#[derive(Properties, PartialEq)]
+struct LeftPanelProps {
+    panel: Panel,
 }
 
-/// Scrolls only `panel`, unlike `scrollIntoView`, which also moves its ancestors.
-fn scroll_to(panel: &NodeRef, selector: &str) {
-    if let (Some(target), Some(panel)) = (dom::descendants(panel, selector).first(), panel.cast::<HtmlElement>()) {
-        let offset = target.get_bounding_client_rect().top() - panel.get_bounding_client_rect().top();
-        panel.set_scroll_top(panel.scroll_top() + offset as i32);
-    }
+#[component]
+fn LeftPanel(&LeftPanelProps { panel }: &LeftPanelProps) -> Html {
+    let lang = use_language();
+    let aside = use_node_ref();
+    let page = use_selector(|player| (player.lesson_step(), player.editor().map(|editor| editor.page())));
+    use_effect_with((page, aside.clone()), |(_, aside)| {
+        if let Some(aside) = aside.cast::<Element>() {
+            aside.set_scroll_top(0);
+        }
+    });
+    let content = match panel {
+        Panel::Code => return html! { <CodeWorkspace /> },
+        Panel::Editor => html! { <Editor /> },
+        Panel::Step => html! { <GuidedStep /> },
+        Panel::Tasks => html! { <TaskLesson /> },
+    };
+
+    html! { <aside ref={aside} class="lesson" aria-label={lang.attr("Lesson")}>{ content }</aside> }
 }

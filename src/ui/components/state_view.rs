@@ -14,15 +14,18 @@ use super::widgets::Button;
 pub struct StateViewProps {
     #[prop_or_default]
     pub class: Classes,
+    /// Shows all panels, because the open step has a state view with its own.
+    #[prop_or_default]
+    pub is_beside_step: bool,
 }
 
 /// Renders nothing if the scenario's components have no state view.
 #[component]
-pub fn StateView(StateViewProps { class }: &StateViewProps) -> Html {
+pub fn StateView(StateViewProps { class, is_beside_step }: &StateViewProps) -> Html {
     let lang = use_language();
     let session = use_session();
     let player = session.player();
-    let panels = player.state_view();
+    let panels = if *is_beside_step { player.visible_panels() } else { player.state_view() };
     if panels.is_empty() {
         return Html::default();
     }
@@ -46,18 +49,23 @@ pub fn StateView(StateViewProps { class }: &StateViewProps) -> Html {
     };
 
     html! {
-        <section class={classes!("state-view", class.clone())} aria-label={lang.attr("State")}>
-            <StateCanvas />
+        <section class={classes!("state-view", class.clone())} aria-label={lang.attr(if *is_beside_step { "Details" } else { "State" })}>
+            <StateCanvas kind={if *is_beside_step { ViewKind::Both } else { ViewKind::State }} />
             <p class="controls">{ for panels.iter().filter_map(|panel| panel.control.as_ref()).map(button) }</p>
             <div class="unseen">{ for panels.iter().map(description) }</div>
         </section>
     }
 }
 
+#[derive(Properties, PartialEq)]
+struct StateCanvasProps {
+    kind: ViewKind,
+}
+
 #[component]
-fn StateCanvas() -> Html {
-    let canvas = use_view_canvas(ViewKind::State);
-    let input = use_view_input(ViewKind::State, &canvas);
+fn StateCanvas(&StateCanvasProps { kind }: &StateCanvasProps) -> Html {
+    let canvas = use_view_canvas(kind);
+    let input = use_view_input(kind, &canvas);
 
     html! {
         <div class="surface">

@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use crate::model::OverallVerdict;
 use crate::player::{Action, verdict};
-use crate::ui::hooks::{LayoutAction, use_language, use_layout, use_session};
+use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_session};
 
 use super::widgets::Button;
 
@@ -32,7 +32,10 @@ pub fn Verdict() -> Html {
     };
     let onclick = match next {
         Some(index) => session.callback(Action::Show(index)),
-        None => Callback::from(move |_| layout.dispatch(LayoutAction::ShowProperties)),
+        None => session.callback_with(move |_| {
+            layout.dispatch(LayoutAction::ShowTab(Tab::Experiment));
+            Action::Tools(true)
+        }),
     };
 
     html! {

@@ -26,8 +26,9 @@ pub fn use_renderer() -> Rc<Renderer> {
 /// What the page puts on top of the stage's canvas.
 #[derive(Clone, Copy, PartialEq)]
 pub enum StageCover {
-    /// The toolbar and the notices, except in an embed.
-    AllControls,
+    Nothing,
+    /// The name of a compared run.
+    SideName,
     /// A step's button.
     Step,
     /// A step's button, and its tool or its verdict at the top.
@@ -58,7 +59,7 @@ pub fn use_stage_canvas(canvas: &NodeRef, embed: bool, cover: StageCover) {
         let resize = {
             let canvas = canvas.clone();
             move || {
-                measure(&canvas, &session, &renderer, embed, cover);
+                measure(&canvas, &session, &renderer, cover);
                 // The nodes' buttons carry their positions, which depend on the size.
                 session.emit(Event::Updated);
             }
@@ -93,21 +94,18 @@ fn mounted(canvas: &NodeRef) -> HtmlCanvasElement {
     canvas.cast().expect("effects run after the canvas is mounted")
 }
 
-fn measure(canvas: &HtmlCanvasElement, session: &Session, renderer: &Renderer, embed: bool, cover: StageCover) {
+fn measure(canvas: &HtmlCanvasElement, session: &Session, renderer: &Renderer, cover: StageCover) {
     let (width, height) = (canvas.client_width(), canvas.client_height());
-    // The toolbar and the notices wrap on narrow screens.
-    let (top, bottom) = match (width, height) {
-        _ if cover == StageCover::StepWithBar => (if height < 400 { 34.0 } else { 44.0 }, 0.0),
-        _ if cover == StageCover::Step => (if height < 400 { 4.0 } else { 24.0 }, 0.0),
-        // The notices of a comparison are beside the canvas.
-        _ if !embed && session.player().pinned().is_some() => (48.0 + SIDE_NAME_HEIGHT, 0.0),
-        _ if embed => (0.0, 0.0),
-        (..480, ..330) => (54.0, 6.0),
-        (..480, _) => (54.0, 48.0),
-        (..700, _) => (50.0, 74.0),
-        _ => (50.0, 58.0),
+    let is_low = height < 400;
+    let top = match cover {
+        StageCover::Nothing => 0.0,
+        StageCover::SideName => SIDE_NAME_HEIGHT,
+        StageCover::Step if is_low => 4.0,
+        StageCover::Step => 24.0,
+        StageCover::StepWithBar if is_low => 34.0,
+        StageCover::StepWithBar => 44.0,
     };
-    session.dispatch_to_canvas(Action::Inset(Insets { top, bottom, ..Insets::default() }));
+    session.dispatch_to_canvas(Action::Inset(Insets { top, ..Insets::default() }));
     if width > 0 && height > 0 {
         renderer.resize_stage(width as f32, height as f32, dom::pixel_ratio() * dom::css_scale(canvas));
         let page = canvas.get_bounding_client_rect();

@@ -26,7 +26,7 @@ pub use document::{use_document_theme, use_document_title};
 pub use focus::{use_autofocus, use_focus_recovery};
 pub use form::UpdateField;
 pub use language::{LanguageProvider, use_language, use_language_switch};
-pub use layout::{LayoutAction, Panel, ScrollTarget, Tab, use_layout, use_tab_follows_player};
+pub use layout::{LayoutAction, Tab, use_layout};
 pub use media::{NARROW, use_media_query, use_pointer_wording};
 pub use overlay::{MenuAnchor, MenuKind, Overlay, OverlayHandle, use_overlay};
 pub use pointer::is_drag;
@@ -34,7 +34,7 @@ pub use session::{
     SessionProvider, use_document, use_edit, use_editor_session, use_selector, use_session, use_session_handle,
 };
 pub use shortcuts::use_shortcuts;
-pub use stage::{TOOLS, Tool, use_stage};
+pub use stage::use_stage;
 pub use stage_pointer::use_stage_pointer;
 pub use tooltips::{tooltip_text, use_tooltips};
 pub use view_input::use_view_input;

@@ -19,7 +19,6 @@ use super::session::use_session_handle;
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Overlay {
     Share,
-    Embed,
     Report,
     Search,
     Help,
@@ -36,8 +35,6 @@ pub enum MenuKind {
     Palette,
     /// The layouts of the stage.
     Arrange,
-    /// The header's overflow menu.
-    More,
 }
 
 impl MenuKind {
@@ -138,7 +135,7 @@ impl OverlayHandle {
             let player = self.session.player();
             (player.timeline().document().clone(), player.destination(), player.playing())
         };
-        if matches!(overlay, Some(Overlay::Share | Overlay::Embed | Overlay::Report)) {
+        if matches!(overlay, Some(Overlay::Share | Overlay::Report)) {
             if playing {
                 self.session.dispatch(Action::Pause);
                 self.paused_at.replace(Some((document, time)));

@@ -108,7 +108,6 @@ impl Shortcuts {
             let player = self.session.player();
             (player.view().selected, player.view().wire.is_some(), player.lesson_step())
         };
-        let has_tool = self.stage.tool().is_some();
         match key {
             "?" => self.overlay.open(Overlay::Help),
             "B" => self.overlay.open(Overlay::Breakpoints),
@@ -121,8 +120,8 @@ impl Shortcuts {
                 removal.into_iter().for_each(|edit| self.edit(edit));
             }
             "Escape" if self.overlay.current().is_some() => self.overlay.close(),
-            "Escape" if has_tool => self.stage.toggle_tool(None),
-            "Enter" if wiring || has_tool && selected.is_some() => self.stage.click(selected),
+            "Escape" if self.stage.draws_partition() => self.stage.set_draws_partition(false),
+            "Enter" if wiring => self.stage.click(selected),
             "Enter" if selected.is_none() => return false,
             "Enter" | "ContextMenu" | "m" => self.open_context_menu(event, selected),
             _ => {

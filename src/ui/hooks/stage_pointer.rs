@@ -86,7 +86,7 @@ impl StageInput {
         dom::capture_pointer(&self.stage.canvas, event);
         dom::focus_ref(&self.stage.canvas);
         let (point, touch) = (position(event), dom::is_touch(event));
-        let is_idle = self.stage.tool().is_none() && self.session.player().view().wire.is_none();
+        let is_idle = !self.stage.draws_partition() && self.session.player().view().wire.is_none();
         let handle =
             self.renderer.handle_at(point, touch).filter(|_| is_idle && self.gesture.borrow().pointers.is_empty());
         if handle.is_some() {
@@ -150,12 +150,15 @@ impl StageInput {
         let divider = self.session.player().view().divider;
         self.release(event);
         if let Some((from, to)) = divider {
+            self.stage.set_draws_partition(false);
             return self.session.dispatch(Action::Partition(from, to));
         }
         if self.end_design_drag(event) {
             return;
         }
-        let may_follow = is_click && !matches!(target, Some(Target::Node(_))) && self.session.player().is_in_play();
+        let may_follow = is_click
+            && !matches!(target, Some(Target::Node(_) | Target::Flight(_)))
+            && self.session.player().is_in_play();
         // A busy link is covered with moving dots, so a click picks one only while the run is paused.
         let is_for_link = target.is_some()
             && self.session.player().playing()
@@ -220,8 +223,9 @@ impl StageInput {
 
     fn hit(&self, point: Point, touch: bool) -> Option<Target> {
         let player = self.session.player();
-        let is_drawing = self.stage.tool().is_some() || player.view().wire.is_some() || player.is_designing();
-        let skip_messages = is_drawing || player.is_in_play() || !player.links_with_tools().is_empty();
+        let is_drawing = self.stage.draws_partition() || player.view().wire.is_some() || player.is_designing();
+        let skip_messages =
+            is_drawing || player.is_in_play() && !player.has_tools() || !player.links_with_tools().is_empty();
         self.renderer.hit_stage(point, touch, skip_messages)
     }
 

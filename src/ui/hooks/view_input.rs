@@ -48,7 +48,7 @@ pub fn use_view_input(kind: ViewKind, canvas: &NodeRef) -> ViewHandlers {
         overlay: use_overlay(),
         press: use_ref(Cell::default),
     });
-    if kind == ViewKind::State {
+    if matches!(kind, ViewKind::State | ViewKind::Both) {
         return ViewHandlers { onclick: Some(bind(&input, ViewInput::on_state_click)), ..ViewHandlers::default() };
     }
     let onkeydown = Some(bind(&input, ViewInput::on_key));

@@ -1,6 +1,6 @@
 //! Keeps the URL in step with the open scenario and what the user has done to it, and makes Back and Forward restore the user's work.
 //!
-//! Each scenario and each guided step has a history entry. Its state is an ID, under which a [`Snapshot`] is saved when
+//! Each scenario, guided step and mode has a history entry. Its state is an ID, under which a [`Snapshot`] is saved when
 //! the user leaves it. The snapshot cannot live in the state itself, because Back and Forward give no chance to update
 //! the entry that is being left.
 //!
@@ -17,8 +17,9 @@ use gloo::utils::{history, window};
 use web_sys::NavigationType;
 use yew::platform::spawn_local;
 
+use crate::editor::EditCommand;
 use crate::link::{self, ViewState};
-use crate::player::Player;
+use crate::player::{Action, Player};
 use crate::scenario::Document;
 use crate::sim::{Time, Value};
 use crate::timeline::{BranchId, Moment};
@@ -27,8 +28,8 @@ use crate::ui::browser::{crash, url};
 use crate::ui::session::{Event, Session, Subscription};
 
 use super::open::open_url;
-use super::reload;
 use super::snapshot::Snapshot;
+use super::{memory, reload};
 
 /// Holds `[id, snapshot]` pairs, oldest first.
 const STORAGE_KEY: &str = "faultline.history";
@@ -58,6 +59,7 @@ pub fn track(session: &Session) -> (Vec<EventListener>, Subscription) {
         place: RefCell::new(Place::of(&session.player())),
         version: RefCell::new(RunVersion::of(&session.player()).filter(|_| is_url_current)),
         pending: RefCell::default(),
+        is_own_system: Cell::new(memory::is_own_system(&session.player())),
         switching: Cell::new(false),
         loading: Cell::new(false),
         snapshots: RefCell::new(Snapshots::load()),
@@ -117,22 +119,34 @@ struct Tracker {
     switching: Cell<bool>,
     /// Whether the player still shows the previous entry while the current one is fetched.
     loading: Cell<bool>,
+    /// Whether the run is saved as the system that the user grows.
+    is_own_system: Cell<bool>,
     snapshots: RefCell<Snapshots>,
 }
 
 impl Tracker {
     fn save(&self) {
         if !self.loading.get() {
-            self.snapshots.borrow_mut().insert(self.id.get(), Snapshot::capture(&self.session));
+            self.snapshots.borrow_mut().insert(self.id.get(), self.remember());
         }
     }
 
-    /// Adds an entry if the user switched scenarios or steps, and rewrites the current entry after any other change.
+    fn remember(&self) -> Snapshot {
+        let snapshot = Snapshot::capture(&self.session);
+        memory::remember(&self.session.player(), &snapshot);
+        if self.is_own_system.get() {
+            memory::save_own_system(&self.session.player(), &snapshot);
+        }
+        snapshot
+    }
+
+    /// Adds an entry if the user switched scenarios, steps or modes, and rewrites the current entry after any other change.
     fn update_url(self: &Rc<Self>) {
         let switching = self.switching.take();
         let (place, version) = (Place::of(&self.session.player()), RunVersion::of(&self.session.player()));
         let has_new_version = self.version.replace(version.clone()) != version;
         if self.place.replace(place.clone()) != place {
+            self.is_own_system.set(memory::is_own_system(&self.session.player()));
             self.write_url(switching);
         } else if has_new_version && !self.loading.get() {
             let tracker = Rc::downgrade(self);
@@ -156,6 +170,7 @@ impl Tracker {
         }
         self.href.replace(url::href());
         self.loading.set(false);
+        self.remember();
     }
 
     fn on_navigation(self: &Rc<Self>) {
@@ -175,15 +190,25 @@ impl Tracker {
 
     async fn open_entry(self: Rc<Self>, id: EntryId) {
         let snapshot = self.snapshots.borrow().get(id);
+        let has_editor = snapshot.as_ref().is_some_and(Snapshot::has_editor);
         let opened = match snapshot {
             Some(snapshot) => snapshot.restore().await,
             None => open_url(false).await,
         };
         // The user may have moved on during a fetch.
         if self.id.get() == id && self.loading.take() {
-            self.place.replace(Place::of(&opened));
+            self.is_own_system.set(memory::is_own_system(&opened));
+            self.place.replace(Place { has_editor, ..Place::of(&opened) });
             self.version.replace(RunVersion::of(&opened));
-            self.session.update(|player| player.replace_with(opened));
+            if has_editor {
+                self.session.emit(Event::BeforeEdit);
+            }
+            self.session.update(|player| {
+                player.replace_with(opened);
+                if has_editor {
+                    player.dispatch(Action::Edit(Rc::new(EditCommand::Begin)));
+                }
+            });
         }
     }
 }
@@ -223,19 +248,32 @@ fn tag_current_entry(id: EntryId) {
     let _ = history().replace_state(&id.into(), "");
 }
 
-/// What a history entry shows: a scenario, and one of its guided steps.
+/// What a history entry shows.
 #[derive(Clone)]
-struct Place(Rc<Document>, Option<usize>);
+struct Place {
+    document: Rc<Document>,
+    step: Option<usize>,
+    is_in_play: bool,
+    is_playground: bool,
+    has_editor: bool,
+}
 
 impl Place {
     fn of(player: &Player) -> Place {
-        Place(player.timeline().document().clone(), player.guided_step().map(|_| player.lesson_step()))
+        Place {
+            document: player.timeline().document().clone(),
+            step: player.guided_step().map(|_| player.lesson_step()),
+            is_in_play: player.has_play_frame(),
+            is_playground: player.timeline().playground().is_some(),
+            has_editor: player.editor().is_some(),
+        }
     }
 }
 
 impl PartialEq for Place {
     fn eq(&self, other: &Place) -> bool {
-        self.1 == other.1 && (Rc::ptr_eq(&self.0, &other.0) || self.0 == other.0)
+        let mode = |place: &Place| (place.step, place.is_in_play, place.is_playground, place.has_editor);
+        mode(self) == mode(other) && (Rc::ptr_eq(&self.document, &other.document) || self.document == other.document)
     }
 }
 
@@ -246,7 +284,8 @@ struct RunVersion {
     action_count: usize,
     seed: u64,
     settings: Vec<(String, Value)>,
-    modes: [bool; 3],
+    has_tools: bool,
+    is_comparing: bool,
     paused_at: Option<Time>,
 }
 
@@ -261,7 +300,8 @@ impl RunVersion {
             action_count: timeline.applied_count(),
             seed: timeline.seed(),
             settings: timeline.settings().to_vec(),
-            modes: [player.is_guided(), player.is_in_play(), player.pinned().is_some()],
+            has_tools: player.has_tools(),
+            is_comparing: player.pinned().is_some(),
             paused_at: (!player.playing()).then_some(player.destination()),
         })
     }

@@ -5,7 +5,7 @@ mod draft;
 mod embed;
 mod history;
 mod import;
-mod mode;
+pub mod memory;
 mod open;
 mod poster;
 mod preferences;
@@ -25,8 +25,7 @@ use super::settings::Settings;
 use embed::Embed;
 
 pub use import::{open_file, open_flowchart};
-pub use mode::{remember_mode, with_lesson};
-pub use open::{open_link, open_url};
+pub use open::{open_link, open_url, with_lesson};
 pub use poster::{continue_from_poster, repeat_early_input};
 pub use snapshot::Snapshot;
 

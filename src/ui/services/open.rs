@@ -16,8 +16,9 @@ use crate::scenario::input::decode;
 use crate::ui::browser::url;
 use crate::ui::scenarios::with_downloads;
 
-use super::mode::with_lesson;
 use super::toml;
+use crate::player::{Action, GuideAction};
+use crate::ui::settings::Settings;
 
 const TIMEOUT_SECONDS: u32 = 20;
 /// Far above the limit for a scenario, because `?src=` also opens recordings.
@@ -56,6 +57,25 @@ impl FetchError {
     }
 }
 
+/// Starts the lesson or Play. An embed has either only if it asks for it.
+pub fn with_lesson(mut player: Player) -> Player {
+    let settings = Settings::from_url();
+    if settings.play && player.can_play() {
+        player.offer_play();
+    } else if settings.embed {
+        if settings.lesson {
+            player.offer_lesson(false);
+        }
+        if player.has_play_frame() {
+            player.dispatch(Action::Guide(GuideAction::Leave));
+        }
+    }
+    if !settings.embed {
+        player.open_in_app();
+    }
+    player
+}
+
 /// Opens a link fragment. An invalid link opens a fallback scenario with a notice; `quiet` suppresses other notices.
 pub fn open_link(fragment: &str, quiet: bool) -> Player {
     with_lesson(Player::from_fragment(fragment, quiet).expect("the built-in scenarios are valid"))
@@ -64,6 +84,12 @@ pub fn open_link(fragment: &str, quiet: bool) -> Player {
 /// Opens the current URL like [`open_link`], after downloading its scenario or the document at `?src=`.
 pub async fn open_url(quiet: bool) -> Player {
     let fragment = url::fragment();
+    if fragment.strip_prefix("#1.") == Some(crate::scenario::GROW_SCENARIO)
+        && !Settings::from_url().embed
+        && let Some(grown) = super::memory::grown_system()
+    {
+        return grown.restore().await;
+    }
     let Some(source) = url::query_param("src") else { return with_downloads(|| open_link(&fragment, quiet)).await };
     let result = match fetch(&source).await {
         Ok((host, text)) => toml::to_json(text).await.map(|text| (host, text)),

@@ -10,6 +10,7 @@ use crate::ui::session::Session;
 use super::open::open_link;
 
 /// A link fragment and the completed lesson tasks, stored as one string: `1~chat.at~3s.end 0.0,1.1`.
+/// The list may end with the reader's guess, as in `g1`, and with `editor` if that is open.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Snapshot(String);
 
@@ -17,7 +18,22 @@ impl Snapshot {
     pub fn capture(session: &Session) -> Self {
         let player = session.player();
         let (moment, display) = player.untouched_step().unwrap_or_else(|| player.share());
-        Self(format!("{} {}", link::write(&moment, &display).fragment, player.serialize_progress()))
+        let mut text = format!("{} {}", link::write(&moment, &display).fragment, player.serialize_progress());
+        if let Some(guess) = player.guess() {
+            text += &format!(",g{guess}");
+        }
+        if player.editor().is_some() {
+            text += ",editor";
+        }
+        Self(text)
+    }
+
+    pub fn fragment(&self) -> &str {
+        self.0.split(' ').next().unwrap_or_default()
+    }
+
+    pub fn has_editor(&self) -> bool {
+        self.0.ends_with(",editor")
     }
 
     pub async fn restore(&self) -> Player {
@@ -30,6 +46,9 @@ impl Snapshot {
         let mut player = open_link(fragment, true);
         if !tasks.is_empty() {
             player.restore_progress(tasks);
+        }
+        if let Some(guess) = tasks.split(',').find_map(|entry| entry.strip_prefix('g')?.parse().ok()) {
+            player.restore_guess(guess);
         }
         player
     }

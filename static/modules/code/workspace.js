@@ -98,7 +98,6 @@ export class Workspace {
     render(this.#actions, [isEdited, isBusy, seeds], () => [
       element("button", { id: "run-code", className: isEdited ? "edited" : "", onclick: () => this.run() }, tr(isEdited ? "Run the edits" : "Run the code"), " ", element("kbd", {}, RUN_KEYS)),
       button(tr("Run to the end"), () => this.runToEnd(), { id: "run-to-end", title: `Shift+${RUN_KEYS}` }),
-      button(tr("Workspace"), () => this.#send("focus"), { id: "back-to-workspace" }),
       isBusy
         ? button(tr("Cancel"), () => this.#send("cancel"), { id: "check-code" })
         : button(tr("Check on {seeds} seeds", { seeds }), () => this.#check(), { id: "check-code", className: "code-primary" }),

@@ -1,28 +1,23 @@
-//! What surrounds the nodes in Play: the buttons that add one, the latency plot, and a playground's panel.
+//! What surrounds the nodes: the buttons that add one, the latency plot, and a playground's panel.
 
-use crate::analysis::norm;
 use crate::model::state::{self, views_by_size};
 use crate::model::{Node, World};
 use crate::player::queries::narration::Shot;
 use crate::player::queries::state_view;
-use crate::scenario::SimAction;
-use crate::scene::{DisplayList, Focus, LatencyPlot, PlottedAction, Point, Slide, plot_height};
+use crate::scene::{DisplayList, Point, Slide};
 use crate::sim::{CompactSort, Micros};
 use crate::timeline::Timeline;
 use crate::views;
 
-use super::Viewport;
+use super::{Viewport, plot};
 
 /// The room for a button that adds a node, in pixels.
 const BUTTON_SIZE: Point = Point::new(150.0, 42.0);
 /// A panel is beside the nodes from this width on, and otherwise below them. It takes this share of the canvas.
 const SIDE_PANEL_WIDTH: f32 = 640.0;
 const PANEL_SHARE: f32 = 0.38;
-/// A group with more replicas is drawn as a stack, if the design stacks it at all.
-const MAX_UNSTACKED: usize = 12;
 /// On a phone, a system that grows beyond this many nodes takes the room of the plot.
 const MAX_NODES_WITH_PLOT: usize = 6;
-const MAX_MARKED_ACTIONS: usize = 12;
 
 #[derive(Clone, Default)]
 pub(super) struct Surroundings {
@@ -46,47 +41,37 @@ impl Surroundings {
     }
 }
 
-fn is_fault(action: &SimAction) -> bool {
-    use SimAction::{Cut, Hold, Isolate, Kill, Partition, Pause, Slow};
-    match action {
-        Slow { factor, .. } => *factor > 1.0,
-        _ => {
-            matches!(action, Kill { .. } | Pause { .. } | Cut { .. } | Hold { .. } | Isolate { .. } | Partition { .. })
-        }
-    }
-}
-
 impl Viewport {
-    /// Shows the picture of Play, with what a playground adds to its focus.
-    pub fn show_play(&mut self, timeline: &Timeline, mut focus: Focus) {
+    /// Chooses the panel beside the nodes: a playground's own, or else the latency plot if it is wanted.
+    pub fn choose_panel(&mut self, timeline: &Timeline, wants_plot: bool) {
         let world = &timeline.run().world;
-        let mut stacked = self.stacking.focus(world).stacked;
-        if world.nodes().count() <= 3 * MAX_UNSTACKED {
-            stacked.retain(|group| world.members(*group as usize).len() > MAX_UNSTACKED);
-        }
-        focus.stacked.extend(stacked);
         let groups = &timeline.document().groups;
         let views = views_by_size(groups.iter().map(|group| (&*group.kind, group.count)));
         let mut workloads = views.iter().flat_map(|view| view.health.workloads);
-        self.play.has_requests = workloads.any(|workload| groups.iter().any(|group| group.kind == workload.client));
+        self.play.has_requests =
+            wants_plot && workloads.any(|workload| groups.iter().any(|group| group.kind == workload.client));
         self.play.is_crowded = world.is_rewired() && world.nodes().count() > MAX_NODES_WITH_PLOT;
         self.play.panel = timeline.playground().and_then(|playground| playground.panel.clone());
-        self.set_focus(Focus { respaces: true, is_play: true, ..focus });
     }
 
     pub fn has_plot(&self) -> bool {
         if self.play.is_crowded && self.view.width < SIDE_PANEL_WIDTH {
             return false;
         }
-        self.focus.is_play && self.play.has_requests && self.play.panel.is_none() && plot_height(&self.view) > 0.0
+        self.play.has_requests && self.play.panel.is_none() && plot::height(self.view.height) > 0.0
+    }
+
+    /// Leaves out the latency plot if the canvas has it.
+    pub fn drop_shown(&self, panels: &mut Vec<state::Panel>) {
+        panels.retain(|panel| panel.id != state::LATENCY_PANEL || !self.has_plot());
     }
 
     /// Returns the room that the panel or the plot takes from the right and from the bottom.
     fn panel_size(&self) -> Point {
         if self.has_plot() {
-            return Point::new(0.0, plot_height(&self.view));
+            return Point::new(0.0, plot::height(self.view.height));
         }
-        if !self.focus.is_play || self.play.panel.is_none() {
+        if self.play.panel.is_none() {
             return Point::default();
         }
         if self.view.width >= SIDE_PANEL_WIDTH {
@@ -135,7 +120,7 @@ impl Viewport {
         let Some(half) = self.layout.card_half_size(node.template) else {
             return Some(center.offset(0.0, -1.0, self.screen_radius(node) + 4.0));
         };
-        if self.layout.card_groups().templates.contains(&node.template) {
+        if self.layout.shows_subject(node.template) {
             return Some(center.offset(0.0, 1.0, half.y - 12.0));
         }
         Some(crate::scene::station_center(center, half))
@@ -148,13 +133,13 @@ impl Viewport {
     }
 
     pub(super) fn start_slide(&mut self, world: &World) {
-        if !self.focus.is_play {
+        if !self.focus.allows_board {
             self.play.slide = None;
             return;
         }
         let count = world.nodes().count();
         let has_changed = std::mem::replace(&mut self.play.node_count, count) != count;
-        if has_changed && self.layout.focus().is_play && !self.play.is_frozen && !self.view.reduced_motion {
+        if has_changed && self.layout.focus().allows_board && !self.play.is_frozen && !self.view.reduced_motion {
             self.play.slide = Some(Slide::new(world, &self.view, &self.layout, self.play.slide.as_ref()));
         }
     }
@@ -177,7 +162,10 @@ impl Viewport {
             return;
         }
         let bottom = self.view.height - self.staging.covered;
-        let Some(id) = &self.play.panel else { return self.plot(timeline).draw(&self.view, bottom, list) };
+        let below = views::Rect { x: 0.0, y: bottom - size.y, width: self.view.width, height: size.y };
+        let Some(id) = &self.play.panel else {
+            return plot::draw(timeline, below, !self.play.is_frozen && !self.view.reduced_motion, list);
+        };
         let scope = state_view::scope(timeline, None).without(&self.focus.hidden);
         let views = views_by_size(timeline.document().groups.iter().map(|group| (&*group.kind, group.count)));
         let own = views.iter().flat_map(|view| (view.playground_panels)(&scope)).find(|panel| panel.id == id);
@@ -190,27 +178,8 @@ impl Viewport {
                 height: 0.92 * (bottom - self.footer_height()),
             }
         } else {
-            views::Rect { x: 0.0, y: bottom - size.y, width: self.view.width, height: size.y }
+            below
         };
         views::state(panel.as_slice(), area, None, &mut list.live, &mut Vec::new());
-    }
-
-    fn plot<'a>(&self, timeline: &'a Timeline) -> LatencyPlot<'a> {
-        let run = timeline.run();
-        let applied = &timeline.actions()[..timeline.applied_count()];
-        let marked = applied[applied.len().saturating_sub(MAX_MARKED_ACTIONS)..].iter();
-        LatencyPlot {
-            ledger: &run.ledger,
-            norm: norm(run),
-            now: timeline.now(),
-            actions: marked
-                .map(|timed| PlottedAction {
-                    at: timed.at,
-                    text: timeline.for_display(&timed.act).describe(),
-                    is_fault: is_fault(&timed.act),
-                })
-                .collect(),
-            scrolls: !self.play.is_frozen && !self.view.reduced_motion,
-        }
     }
 }

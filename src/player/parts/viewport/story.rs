@@ -111,10 +111,10 @@ impl Viewport {
         let aspect = self.staging.turned.unwrap_or(self.view.aspect());
         let mut arrange = |aspect: Aspect| {
             self.layout.update(&self.plan, world, aspect);
-            self.layout.size_cards(&self.view);
+            self.layout.size_cards(world, &self.view);
             self.layout.has_cards()
         };
-        if arrange(aspect) || !wants_cards || self.focus.is_play {
+        if arrange(aspect) || !wants_cards || !self.focus.is_step {
             return;
         }
         let attempt = (size, world.nodes().count());
@@ -182,9 +182,8 @@ impl Viewport {
         let is_large = shapes.nth(MAX_SAMPLED_SHAPES).is_some();
         narration.seconds_until = Some(&seconds_until);
         narration.run = Some(timeline.run());
-        // With the tools, a paused run shows each message where it is, so that it can be picked.
-        narration.is_exact =
-            is_large || shot.is_paused && !self.focus.is_play || self.is_at_watchable_speed(timeline, shot);
+        // A paused run shows each message where it is, so that it can be picked.
+        narration.is_exact = is_large || shot.is_paused || self.is_at_watchable_speed(timeline, shot);
         narration.slide = self.play.slide.as_ref();
         // A step's key names its messages by their colors.
         if !is_large && !self.focus.is_step && !timeline.run().ledger.classes().is_empty() {
@@ -198,7 +197,7 @@ impl Viewport {
                 cards: &self.staging.cards,
                 followed: &followed,
                 clock,
-                grays_dead_nodes: self.focus.is_play,
+                grays_dead_nodes: !self.focus.is_step,
             },
             list,
         );

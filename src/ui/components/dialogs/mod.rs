@@ -10,4 +10,4 @@ pub use breakpoints::BreakpointsDialog;
 pub use help::HelpDialog;
 pub use language::LanguageDialog;
 pub use search::SearchDialog;
-pub use share::{Destination, ReportDialog, ShareDialog};
+pub use share::{ReportDialog, ShareDialog};

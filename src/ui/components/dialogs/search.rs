@@ -61,10 +61,13 @@ pub fn SearchDialog() -> Html {
                     {oninput}
                 />
             </form>
+            <p class="paper">
+                <a href="gallery.html">{ lang.text("All scenarios") }</a>{ " · " }<a href="glossary.html">{ lang.text("Glossary") }</a>
+            </p>
             <ol class="found">
                 for name in matches.iter().copied() {
                     <li key={name}>
-                        <Button onclick={open.reform(move |_| name)}>
+                        <Button id={format!("open-{name}")} onclick={open.reform(move |_| name)}>
                             <b>{ lang.text(title(name)) }</b><span>{ lang.text(category(name)) }</span>
                         </Button>
                     </li>

@@ -10,12 +10,11 @@ use gloo::utils::window;
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::player::{Action, LogFilter, ViewAction};
+use crate::player::LogFilter;
 use crate::ui::browser::dom;
-use crate::ui::hooks::{LayoutAction, Panel, use_language, use_layout, use_selector, use_session_handle};
+use crate::ui::hooks::{use_language, use_selector};
 use crate::views::ViewKind;
 
-use super::widgets::Button;
 use charts::ChartsPane;
 use log::LogPane;
 pub use pane::ViewCanvas;
@@ -28,15 +27,9 @@ const MIN_HEIGHT: f64 = 96.0;
 const MAX_HEIGHT: f64 = 720.0;
 const KEYBOARD_STEP: f64 = 24.0;
 
-#[derive(Properties, PartialEq)]
-pub struct DockProps {
-    #[prop_or_default]
-    pub class: Classes,
-}
-
 /// Stays mounted while no view is open, so that its height and the log's filter survive.
 #[component]
-pub fn Dock(DockProps { class }: &DockProps) -> Html {
+pub fn Dock() -> Html {
     let lang = use_language();
     let open = use_selector(|player| player.views().to_vec());
     let height = use_state_eq(initial_height);
@@ -56,12 +49,11 @@ pub fn Dock(DockProps { class }: &DockProps) -> Html {
 
     html! {
         <section
-            class={classes!("dock", class.clone())}
+            class="dock"
             aria-label={lang.attr("Views")}
             ~style={format!("height: {}px", *height)}
         >
             <ResizeHandle height={*height} {on_resize} />
-            <ViewToggles open={open.clone()} exclusive=true />
             { open.iter().map(pane).collect::<Html>() }
         </section>
     }
@@ -70,44 +62,6 @@ pub fn Dock(DockProps { class }: &DockProps) -> Html {
 fn initial_height() -> f64 {
     let viewport = window().inner_height().ok().and_then(|height| height.as_f64()).unwrap_or(800.0);
     PREFERRED_HEIGHT.clamp(0.18 * viewport, 0.3 * viewport)
-}
-
-#[derive(Properties, PartialEq)]
-pub struct ViewTogglesProps {
-    pub open: Vec<ViewKind>,
-    /// Makes each button close the other views. A narrow screen has room for only one.
-    #[prop_or_default]
-    pub exclusive: bool,
-}
-
-#[component]
-pub fn ViewToggles(ViewTogglesProps { open, exclusive }: &ViewTogglesProps) -> Html {
-    let lang = use_language();
-    let session = use_session_handle();
-    let layout = use_layout();
-    let action = |kind| Action::Look(if *exclusive { ViewAction::Only(kind) } else { ViewAction::Open(kind) });
-
-    html! {
-        <span class="views" role="group" aria-label={lang.attr("Views")}>
-            if !exclusive {
-                <Button
-                    id="view-state"
-                    text="State"
-                    pressed={layout.state_open}
-                    onclick={layout.dispatcher().to_callback().reform(|_| LayoutAction::Toggle(Panel::State))}
-                />
-            }
-            for (index, &(kind, title, name)) in ViewKind::ALL.iter().enumerate() {
-                <Button
-                    id={(!exclusive).then(|| format!("view-{name}"))}
-                    text={title}
-                    title={tr!("{title} ({})", index + 1)}
-                    pressed={open.contains(&kind)}
-                    onclick={session.callback(action(kind))}
-                />
-            }
-        </span>
-    }
 }
 
 #[derive(Properties, PartialEq)]

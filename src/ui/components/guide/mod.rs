@@ -1,10 +1,9 @@
-//! The guided lesson: its header, the open step, and the evidence beside the canvas.
+//! The guided lesson: the open step, and the evidence beside the canvas.
 
 mod attempts;
 mod causes;
 mod challenge;
 mod evidence;
-mod header;
 mod navigation;
 mod question;
 mod summary;
@@ -23,7 +22,6 @@ use attempts::Attempts;
 use causes::Causes;
 use challenge::{ActionCount, Hints};
 pub use evidence::Evidence;
-pub use header::GuidedHeader;
 use navigation::{StepFooter, StepPicker};
 use question::{Answers, WrongGuess};
 use summary::Summary;

@@ -1,4 +1,4 @@
-//! The controls that Play puts on the canvas.
+//! The controls on the canvas, outside a lesson.
 
 use yew::prelude::*;
 
@@ -50,7 +50,7 @@ pub fn AddButtons() -> Html {
 #[component]
 pub fn DirectActions() -> Html {
     let session = use_session_handle();
-    let buttons = use_selector(part_buttons);
+    let buttons = use_selector(|player| if player.is_in_play() { part_buttons(player) } else { Vec::new() });
     let selected = use_selector(|player| player.view().selected);
     let parts_of = use_state_eq(|| None);
     use_effect_with(selected, {
@@ -96,6 +96,7 @@ struct ActionMenuProps {
 fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Html {
     let lang = use_language();
     let overlay = use_overlay();
+    let stage = crate::ui::hooks::use_stage();
     let session = use_session();
     let player = session.player();
     let world = &player.timeline().run().world;
@@ -110,7 +111,10 @@ fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Htm
         }
         Target::Flight(_) => None,
     };
-    if overlay.current().is_some() {
+    // A link, a view or a violation selects a node only to point at it.
+    let is_wanted =
+        *shows_parts || stage.clicked() == player.view().selected || player.is_in_play() && !player.has_tools();
+    if !is_wanted || overlay.current().is_some() || player.timeline().document().is_recording() {
         return Html::default();
     }
     let Some(target) = player.view().selected else { return Html::default() };
@@ -121,8 +125,9 @@ fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Htm
 
     let item = |entry: MenuEntry| {
         let (session, action) = (session.clone(), entry.action_or_notice());
+        let stage = stage.clone();
         let onclick = move |_| {
-            session.dispatch(Action::Select(None));
+            stage.dismiss_actions();
             session.dispatch(action.clone());
         };
         html! {
@@ -144,7 +149,8 @@ fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Htm
                 <Parts {target} />
             } else {
                 { for direct_actions(&player, target).into_iter().map(item) }
-                if has_parts(player.timeline()) { <Button text="Add or remove a part…" onclick={onparts} /> }
+                if !player.is_in_play() && !player.has_tools() { <crate::ui::components::follow::FollowButton {target} /> }
+                if player.is_in_play() && has_parts(player.timeline()) { <Button text="Add or remove a part…" onclick={onparts} /> }
                 <Button class="more" text="More…" onclick={overlay.dropdown_callback(MenuKind::context(Some(target)))} />
             }
         </div>

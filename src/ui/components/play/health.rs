@@ -1,10 +1,10 @@
-//! The health strip, and the warning that stands in for it while the tools are open.
+//! The line of health figures.
 
 use std::fmt::Write;
 
 use yew::prelude::*;
 
-use crate::player::{FigureModel, alarm, health};
+use crate::player::{FigureModel, health};
 use crate::sim::fixed;
 use crate::ui::components::verdict::Verdict;
 use crate::ui::hooks::{use_language, use_selector};
@@ -18,7 +18,7 @@ const MARGIN: f64 = 2.0;
 pub fn Health() -> Html {
     let lang = use_language();
     let model = use_selector(health);
-    let is_violated = use_selector(|player| player.timeline().run().violation_count() > 0);
+    let is_violated = use_selector(|player| player.timeline().run().violation_count() > 0 && !player.has_tools());
     let mut marks = String::new();
     for position in &model.actions {
         let _ = write!(marks, "M{} 0V{}", x(*position), HEIGHT as u32);
@@ -74,11 +74,4 @@ fn bad_intervals(figure: &FigureModel) -> String {
         }
     }
     path
-}
-
-#[component]
-pub fn Alarm() -> Html {
-    let lang = use_language();
-    let text = use_selector(alarm);
-    html! { if let Some(text) = text { <p class="alarm">{ lang.text(&text) }</p> } }
 }

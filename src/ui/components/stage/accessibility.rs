@@ -39,6 +39,7 @@ pub fn NodeButtons() -> Html {
                 onfocus={session.callback(select)}
             >
                 { lang.text(&tr!("{}, {status}", node.name)) }
+                if node.status == Status::Up && node.appearance().star { { ", " }{ lang.text("leader") } }
                 for phrase in player.card(id).and_then(|(card, _)| card).map(Card::describe).unwrap_or_default() {
                     { ", " }{ lang.text(&phrase) }
                 }

@@ -3,10 +3,10 @@
 use yew::prelude::*;
 
 use crate::player::{Action, GuideAction, guide, guide_tools, is_button_below};
-use crate::scenario::{LessonTool, SimAction};
+use crate::scenario::SimAction;
 use crate::scene::{Point, Target};
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{NARROW, TOOLS, use_language, use_media_query, use_session, use_stage};
+use crate::ui::hooks::{NARROW, use_language, use_media_query, use_session, use_stage};
 
 /// The room that a row of tools needs above a node, in canvas pixels. Without it, they go below the node.
 const TOOLS_ROOM: f32 = 100.0;
@@ -93,29 +93,20 @@ pub fn SelectionTools() -> Html {
     }
 }
 
-/// Draws and heals a partition, in a step that has that tool.
+/// Draws and heals a partition.
 #[component]
-pub fn PartitionTool() -> Html {
+pub fn PartitionButtons() -> Html {
     let session = use_session();
     let stage = use_stage();
     let player = session.player();
-    let is_offered = player.guided_step().is_some_and(|step| step.has_tool(LessonTool::Partition));
-    // The tool ends with each line that is drawn, and with its step.
-    use_effect_with((player.lesson_step(), player.timeline().actions().len()), {
-        let stage = stage.clone();
-        move |_| stage.tool().iter().for_each(|_| stage.toggle_tool(None))
-    });
-    if !is_offered {
-        return Html::default();
-    }
     let heal = SimAction::HealAll {};
     let can_heal = heal.check(player.timeline().document(), &player.timeline().run().world).is_ok();
-    let (is_active, tool) = (stage.draws_partition(), TOOLS.into_iter().find(|tool| tool.key.is_none()));
+    let is_active = stage.draws_partition();
 
     html! {
-        <div class="toolbar">
-            <Button text="Draw a partition" pressed={is_active} onclick={move |_| stage.toggle_tool(tool)} />
+        <>
+            <Button text="Draw a partition" pressed={is_active} onclick={move |_| stage.set_draws_partition(!is_active)} />
             if can_heal { <Button text="Heal all links" onclick={session.callback(Action::Act(heal))} /> }
-        </div>
+        </>
     }
 }

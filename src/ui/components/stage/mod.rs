@@ -2,111 +2,81 @@
 
 mod accessibility;
 mod callout;
-mod quick_actions;
-mod toolbar;
 
 use yew::prelude::*;
 
 use crate::player::{Action, Player};
 use crate::scenario::LessonTool;
 use crate::ui::hooks::{
-    StageCover, use_document, use_language, use_selector, use_session_handle, use_shortcuts, use_stage,
-    use_stage_canvas, use_stage_pointer,
+    StageCover, use_language, use_selector, use_session_handle, use_shortcuts, use_stage, use_stage_canvas,
+    use_stage_pointer,
 };
 
-use super::play::{AddButtons, Alarm, DirectActions};
+use super::play::{AddButtons, DirectActions};
 use super::verdict::Verdict;
 use super::widgets::{Button, SeekProgress};
 use accessibility::{Announcements, NodeButtons};
-use callout::{Callout, PartitionTool, SelectionTools};
-use quick_actions::QuickActions;
-use toolbar::Toolbar;
+pub use callout::PartitionButtons;
+use callout::{Callout, SelectionTools};
 
 const CANVAS_LABEL: &str =
     "Simulation canvas. Tab selects the next node, letter keys act on it, and the question mark lists all shortcuts.";
 
 #[derive(Properties, PartialEq)]
 pub struct StageProps {
-    /// Whether it belongs to an embedded lesson step, or to embedded Play.
     #[prop_or_default]
     pub embed: bool,
+    /// Whether it belongs to a plain embed, which shows a lesson's moment without its question.
+    #[prop_or_default]
+    pub is_plain: bool,
 }
 
 #[component]
-pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
+pub fn Stage(&StageProps { embed, is_plain }: &StageProps) -> Html {
     let stage = use_stage();
     let shortcuts = use_shortcuts();
-    let guided = use_selector(Player::is_guided);
-    let coding = use_selector(Player::is_coding);
-    let calm = use_selector(Player::has_play_frame);
+    let guided = use_selector(Player::is_guided) && !is_plain;
     let is_in_play = use_selector(Player::is_in_play);
     let designing = use_selector(Player::is_designing);
-    let read_only = use_document().is_recording();
-    let has_verdict = use_selector(|player| player.is_guided() && player.screen().is_some_and(|screen| screen.verdict));
-    let has_partition = use_selector(|player| {
-        player.is_guided() && player.guided_step().is_some_and(|step| step.has_tool(LessonTool::Partition))
-    });
-    let cover = match (guided || coding || calm, has_verdict || has_partition) {
-        (false, _) => StageCover::AllControls,
-        (true, false) => StageCover::Step,
-        (true, true) => StageCover::StepWithBar,
+    let has_tools = use_selector(Player::has_tools);
+    let is_comparing = use_selector(|player| player.pinned().is_some());
+    let has_verdict = use_selector(|player| player.screen().is_some_and(|screen| screen.verdict)) && guided;
+    let has_partition =
+        use_selector(|player| player.guided_step().is_some_and(|step| step.has_tool(LessonTool::Partition))) && guided;
+    let cover = if is_comparing {
+        StageCover::SideName
+    } else if is_plain {
+        StageCover::Nothing
+    } else if has_verdict || has_partition {
+        StageCover::StepWithBar
+    } else {
+        StageCover::Step
     };
-    // Play has no toolbar that could show or end a tool.
-    use_effect_with(calm, {
+    let step = use_selector(Player::lesson_step);
+    use_effect_with((step, guided), {
         let stage = stage.clone();
-        move |calm| {
-            if *calm && stage.tool().is_some() {
-                stage.toggle_tool(None);
-            }
-        }
+        move |_| stage.set_draws_partition(false)
     });
-    let wiring = use_selector(|player| player.view().wire.is_some());
-    let mode = if wiring { Some("wiring") } else { stage.tool().map(|_| "tooling") };
+    let is_drawing = use_selector(|player| player.view().wire.is_some()) || stage.draws_partition();
 
     html! {
         // In the full app, the page handles shortcuts. An embed handles them only while its stage has the focus.
-        <div class={classes!("stage", mode)} onkeydown={embed.then_some(shortcuts.onkeydown)}>
-            if guided { <PartitionTool /> }
-            if !embed && !guided && !coding && !calm {
-                <Toolbar {wiring} {designing} {read_only} />
-                <Alarm />
-            }
+        <div class={classes!("stage", is_drawing.then_some("wiring"))} onkeydown={embed.then_some(shortcuts.onkeydown)}>
+            if has_partition { <div class="toolbar"><PartitionButtons /></div> }
             <StageCanvas {embed} {cover} />
             <NodeButtons />
             <Announcements {embed} />
             <SeekProgress />
-            if mode.is_none() {
-                if guided || !embed && !calm { <Callout /> }
+            if !is_drawing && !designing {
                 if guided {
+                    <Callout />
                     <SelectionTools />
-                } else if is_in_play {
+                } else {
                     <DirectActions />
-                    <AddButtons />
-                } else if !designing {
-                    <QuickActions />
                 }
+                if is_in_play { <AddButtons /> }
             }
-            if has_verdict { <Verdict /> }
-            <super::comparison::SideName side=1 />
-            <SearchProgress />
-        </div>
-    }
-}
-
-/// The stage of an embed without a lesson. If its link is to a guided moment, it hides the same groups, but has no
-/// question to act on.
-#[component]
-pub fn EmbedStage() -> Html {
-    let shortcuts = use_shortcuts();
-    let wiring = use_selector(|player| player.view().wire.is_some());
-
-    html! {
-        <div class={classes!("stage", wiring.then_some("wiring"))} onkeydown={shortcuts.onkeydown}>
-            <StageCanvas embed=true cover={StageCover::AllControls} />
-            <NodeButtons />
-            <Announcements embed=true />
-            <SeekProgress />
-            if !wiring { <QuickActions /> }
+            if has_verdict && !has_tools { <Verdict /> }
             <super::comparison::SideName side=1 />
             <SearchProgress />
         </div>

@@ -4,7 +4,6 @@ use yew::prelude::*;
 
 use crate::player::{Action, StopKind, StoryAction};
 use crate::sim::{PlainNumber, format_time};
-use crate::ui::components::dock::ViewToggles;
 use crate::ui::components::widgets::{Button, Select, options};
 use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session, use_session_handle};
 
@@ -13,30 +12,32 @@ const AUTO_SPEED: f64 = 0.0;
 
 #[derive(Properties, PartialEq)]
 pub struct TransportProps {
-    pub compact: bool,
+    pub has_speed: bool,
 }
 
 /// The row of playback controls.
 #[component]
-pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
+pub fn Transport(&TransportProps { has_speed }: &TransportProps) -> Html {
     let lang = use_language();
     let session = use_session();
     let player = session.player();
     let timeline = player.timeline();
     let time = format_time(player.shown_timeline().now());
     let (tenths, fine) = time.split_at(time.len() - 2);
-    let can_step = !compact || player.is_coding();
+    let can_step = player.has_tools() || player.is_coding();
     let (play_symbol, play_label) = if player.is_in_motion() { ("❚❚", "Pause") } else { ("▶", "Play") };
 
     html! {
         <div class="transport">
-            if !compact {
-                <Button
-                    text="|◀"
-                    label="Start over"
-                    title={if player.timeline().document().is_design() { "Start over" } else { "Start over without your actions" }}
-                    onclick={session.callback(Action::Restart)}
-                />
+            <Button
+                id="play"
+                class="play"
+                text={play_symbol}
+                label={play_label}
+                title="Play or pause (space)"
+                onclick={session.callback(Action::Toggle)}
+            />
+            if player.has_tools() {
                 <Button
                     class={classes!("back", player.backwards().then_some("current"))}
                     text="◀◀"
@@ -52,16 +53,6 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                     title="Step back one event (,)"
                     onclick={session.callback(Action::StepBack)}
                 />
-            }
-            <Button
-                id="play"
-                class="play"
-                text={play_symbol}
-                label={play_label}
-                title="Play or pause (space)"
-                onclick={session.callback(Action::Toggle)}
-            />
-            if can_step {
                 <Button
                     id="step"
                     text="▶|"
@@ -78,13 +69,13 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                 <Button text="↺" label="Watch it again" title="Watch it again" onclick={session.callback(Action::Story(StoryAction::WatchAgain))} />
                 <Button id="stop-following" text="Stop following" onclick={session.callback(Action::Story(StoryAction::StopFollowing))} />
             }
-            if (!player.is_guided() || player.lesson_step() > 0) && !player.is_following() {
+            if (has_speed || can_step) && !player.is_following() {
                 <SpeedPicker
                     speeds={player.can_narrate().then_some(AUTO_SPEED).into_iter().chain(player.speeds()).collect::<Vec<_>>()}
                     current={if player.has_auto_speed() { AUTO_SPEED } else { player.speed() }}
                 />
             }
-            if !compact {
+            if player.has_tools() {
                 <JumpControls stop={player.jump_target()} />
                 <Button
                     text="↶"
@@ -106,7 +97,6 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                     { lang.text("lagging") }
                 </span>
             }
-            if !compact { <ViewToggles open={player.views().to_vec()} /> }
         </div>
     }
 }

@@ -15,4 +15,4 @@ pub use field::{Field, Parameters, format_value};
 pub use icon::IconImage;
 pub use prose::{Defined, Prose, family_class, kind_classes};
 pub use seek_progress::SeekProgress;
-pub use select::{Select, SelectOption, options, use_controlled_select};
+pub use select::{Select, SelectOption, options};

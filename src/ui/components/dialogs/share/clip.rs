@@ -26,10 +26,10 @@ pub struct Clip {
 }
 
 impl Clip {
-    pub fn new(player: &Player, is_state_open: bool) -> Clip {
+    pub fn new(player: &Player) -> Clip {
         let interval = player.result_interval().unwrap_or_else(|| default_clip(player.timeline(), player.speed()));
         let has_state =
-            (is_state_open && !player.has_play_frame() || player.is_guided()) && !player.state_view().is_empty();
+            (player.has_tools() || player.is_coding() || player.is_guided()) && !player.state_view().is_empty();
         let view = (has_state && player.pinned().is_none()).then_some(ViewKind::Both);
         Clip {
             from: interval.start,

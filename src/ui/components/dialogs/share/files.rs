@@ -7,7 +7,7 @@ use crate::player::{Action, ExportFormat, Severity};
 use crate::ui::browser::{dom, download};
 use crate::ui::canvas::export;
 use crate::ui::components::widgets::{Button, Select, options};
-use crate::ui::hooks::{use_language, use_layout, use_session_handle};
+use crate::ui::hooks::{use_language, use_session_handle};
 use crate::ui::services::address;
 use crate::ui::session::Session;
 use crate::views::ViewKind;
@@ -17,7 +17,7 @@ use crate::views::ViewKind;
 pub fn Exports() -> Html {
     let lang = use_language();
     let session = use_session_handle();
-    let has_state = use_layout().state_open;
+    let has_state = session.player().has_tools() || !session.player().has_play_frame();
     let subject = use_state(|| {
         let player = session.player();
         let shown =

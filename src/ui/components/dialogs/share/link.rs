@@ -58,7 +58,9 @@ pub fn LinkForm(LinkFormProps { copy_button }: &LinkFormProps) -> Html {
                     </label>
                 }
             </fieldset>
-            if let Some(QrImage { side, path }) = &link.qr_code {
+            if !crate::ui::services::address::is_public() {
+                // No phone could open the link.
+            } else if let Some(QrImage { side, path }) = &link.qr_code {
                 <svg
                     class="qr"
                     viewBox={format!("0 0 {side} {side}")}

@@ -16,7 +16,7 @@ use yew::prelude::*;
 
 use crate::ui::components::open_file::open_file_field;
 use crate::ui::components::widgets::{Dialog, SeekProgress};
-use crate::ui::hooks::{use_language, use_layout, use_overlay, use_session, use_session_handle};
+use crate::ui::hooks::{use_language, use_overlay, use_session, use_session_handle};
 use crate::ui::services::address;
 
 use animation::{ForPlatform, ForReadme, ForSlides};
@@ -47,15 +47,9 @@ const DESTINATIONS: [(Destination, &str); 6] = [
     (Destination::Files, "Files"),
 ];
 
-#[derive(Properties, PartialEq)]
-pub struct ShareDialogProps {
-    /// The destination that is chosen at first.
-    pub destination: Destination,
-}
-
 /// Waits for a seek in progress, because everything describes the moment at its end.
 #[component]
-pub fn ShareDialog(&ShareDialogProps { destination }: &ShareDialogProps) -> Html {
+pub fn ShareDialog() -> Html {
     let lang = use_language();
     let seeking = use_session().player().seek_progress().is_some();
     let (progress, focus) = (use_node_ref(), use_node_ref());
@@ -68,7 +62,7 @@ pub fn ShareDialog(&ShareDialogProps { destination }: &ShareDialogProps) -> Html
                     <p>{ lang.text("The link will be ready when the replay finishes.") }</p>
                 </div>
             } else {
-                <ShareForm initial={destination} focus={&focus} />
+                <ShareForm focus={&focus} />
             }
         </Dialog>
     }
@@ -76,25 +70,22 @@ pub fn ShareDialog(&ShareDialogProps { destination }: &ShareDialogProps) -> Html
 
 #[derive(Properties, PartialEq)]
 struct ShareFormProps {
-    initial: Destination,
-    /// Receives the button that copies the link, or else the initial destination.
+    /// Receives the button that copies the link.
     focus: NodeRef,
 }
 
 #[component]
-fn ShareForm(ShareFormProps { initial, focus }: &ShareFormProps) -> Html {
+fn ShareForm(ShareFormProps { focus }: &ShareFormProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let overlay = use_overlay();
-    let is_state_open = use_layout().state_open;
-    let chosen = use_state_eq(|| *initial);
-    let clip = use_state_eq(|| Clip::new(&session.player(), is_state_open));
+    let chosen = use_state_eq(|| Destination::Link);
+    let clip = use_state_eq(|| Clip::new(&session.player()));
     let render = use_force_update();
     let on_download =
         (*chosen != Destination::OwnSite).then(|| chosen.setter().to_callback().reform(|()| Destination::OwnSite));
     // A new key writes every link again.
     let key = address::for_sharing();
-    let focus_if = |is_focused: bool| if is_focused { focus.clone() } else { NodeRef::default() };
 
     html! {
         <>
@@ -103,7 +94,6 @@ fn ShareForm(ShareFormProps { initial, focus }: &ShareFormProps) -> Html {
                 for (destination, label) in DESTINATIONS {
                     <label>
                         <input
-                            ref={focus_if(destination == *initial && destination != Destination::Link)}
                             type="radio"
                             name="destination"
                             checked={destination == *chosen}
@@ -120,7 +110,7 @@ fn ShareForm(ShareFormProps { initial, focus }: &ShareFormProps) -> Html {
                 </p>
             }
             { match *chosen {
-                Destination::Link => html! { <LinkForm {key} copy_button={focus_if(*initial == Destination::Link)} /> },
+                Destination::Link => html! { <LinkForm {key} copy_button={focus} /> },
                 Destination::OwnSite => html! { <SiteForm {key} {clip} /> },
                 Destination::Readme => html! { <ForReadme {key} {clip} /> },
                 Destination::Platform => html! { <ForPlatform {key} {clip} /> },

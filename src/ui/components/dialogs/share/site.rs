@@ -55,7 +55,9 @@ pub fn SiteForm(ClipProps { clip }: &ClipProps) -> Html {
     let has_result = session.player().result_interval().is_some();
     let is_in_play = session.player().has_play_frame();
     // Whether readers answer the step's question or act as in Play, instead of watching a clip.
-    let takes_part = use_state_eq(|| (is_in_play || has_question && !has_result) && !session.player().is_following());
+    let takes_part = use_state_eq(|| {
+        (is_in_play && !session.player().has_tools() || has_question && !has_result) && !session.player().is_following()
+    });
 
     let mut embed = settings.with_links_of(&start);
     embed.end = ending.map(|_| clip.to);

@@ -1,0 +1,10 @@
+//! The display list, and the shapes, text and colors that it is made of.
+
+pub(super) mod compose;
+pub(super) mod display_list;
+pub(super) mod geometry;
+pub(super) mod layer;
+pub(super) mod placer;
+pub(super) mod text;
+pub(super) mod theme;
+pub(super) mod tooltip;

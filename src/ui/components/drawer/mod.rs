@@ -1,0 +1,96 @@
+//! The drawer of tools beside the picture. It shows one tab at a time.
+
+mod assumptions;
+mod chart;
+mod inspector;
+mod properties;
+mod recent_log;
+mod settings;
+mod tabs;
+
+use yew::prelude::*;
+
+use crate::scene::Target;
+use crate::ui::browser::dom;
+use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_selector};
+
+use super::verdict::Verdict;
+pub use chart::Chart;
+use settings::Settings;
+use tabs::{Charts, Events, Experiment, Inspect};
+
+const TABS: [(Tab, &str); 5] = [
+    (Tab::Inspect, "Inspect"),
+    (Tab::Events, "Events"),
+    (Tab::Charts, "Charts"),
+    (Tab::Settings, "Settings"),
+    (Tab::Experiment, "Experiment"),
+];
+
+#[component]
+pub fn Drawer() -> Html {
+    let lang = use_language();
+    let layout = use_layout();
+    let list = use_node_ref();
+    let show = layout.dispatcher().to_callback().reform(LayoutAction::ShowTab);
+
+    // A message has no actions on the canvas, and a comparison has no results there.
+    let wanted = use_selector(|player| match player.view().selected {
+        Some(Target::Flight(_)) => Some(Tab::Inspect),
+        _ => player.pinned().map(|_| Tab::Experiment),
+    });
+    use_effect_with(wanted, {
+        let show = show.clone();
+        move |wanted| {
+            if let Some(tab) = wanted {
+                show.emit(*tab);
+            }
+        }
+    });
+
+    let current = layout.tab as usize;
+    let onkeydown = {
+        let list = list.clone();
+        let show = show.clone();
+        move |event: KeyboardEvent| {
+            let next = match event.key().as_str() {
+                "ArrowRight" => (current + 1) % TABS.len(),
+                "ArrowLeft" => (current + TABS.len() - 1) % TABS.len(),
+                _ => return,
+            };
+            dom::consume(&event);
+            show.emit(TABS[next].0);
+            dom::focus(&dom::descendants(&list, "button")[next]);
+        }
+    };
+    let id = |name: &str| format!("tab-{}", name.to_ascii_lowercase());
+
+    html! {
+        <aside class="drawer" aria-label={lang.attr("Tools")}>
+            <div ref={list} class="tabs" role="tablist" {onkeydown}>
+                for (tab, name) in TABS {
+                    <button
+                        id={id(name)}
+                        role="tab"
+                        aria-selected={(tab == layout.tab).to_string()}
+                        tabindex={if tab == layout.tab { "0" } else { "-1" }}
+                        onclick={show.reform(move |_| tab)}
+                    >
+                        { lang.text(name) }
+                    </button>
+                }
+            </div>
+            // The key resets the scroll position.
+            <div key={current} class="tab-panel" role="tabpanel" tabindex="0" aria-labelledby={id(TABS[current].1)}>
+                { match layout.tab {
+                    Tab::Inspect => html! { <Inspect /> },
+                    Tab::Events => html! { <Events /> },
+                    Tab::Charts => html! { <Charts /> },
+                    Tab::Settings => html! { <Settings /> },
+                    Tab::Experiment => html! { <Experiment /> },
+                } }
+            </div>
+            <Verdict />
+        </aside>
+    }
+}
