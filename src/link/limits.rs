@@ -9,7 +9,7 @@ use super::{
     MAX_WORD_CHARS, Payload, RANGES, STATE_VIEW, VIEWS, excerpt,
 };
 
-const UNDOCKED_VIEWS: [&str; 7] = [
+const UNDOCKED_VIEWS: [&str; 8] = [
     super::PLAYGROUND_VIEW,
     STATE_VIEW,
     LESSON_VIEW,
@@ -17,6 +17,7 @@ const UNDOCKED_VIEWS: [&str; 7] = [
     super::FOLLOW_VIEW,
     super::PLAY_VIEW,
     super::TOOLS_VIEW,
+    super::COMPARE_VIEW,
 ];
 
 pub(super) fn check_document(document: &Document, name: &str) -> Result<(), LinkError> {

@@ -32,7 +32,9 @@ pub use embed_syntax::from_embed_syntax;
 pub use estimate::{MAX_REPLAY_EVENTS, REPLAY_EVENTS_PER_SECOND, estimate_steps};
 pub use qr::{MAX_QR_BYTES, QrImage, qr_code};
 pub use view_state::{BaselineRun, CameraFraming, MAX_VIEWS, RANGES, STATE_VIEW, SelectedItem, VIEWS, ViewState};
-pub(crate) use view_state::{FOLLOW_VIEW, GUIDED_VIEW, LESSON_VIEW, PLAY_VIEW, PLAYGROUND_VIEW, TOOLS_VIEW};
+pub(crate) use view_state::{
+    COMPARE_VIEW, FOLLOW_VIEW, GUIDED_VIEW, LESSON_VIEW, PLAY_VIEW, PLAYGROUND_VIEW, TOOLS_VIEW,
+};
 
 #[doc(hidden)]
 pub use crate::compat::link::*;

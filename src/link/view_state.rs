@@ -26,6 +26,8 @@ pub(crate) const PLAYGROUND_VIEW: &str = "playground";
 pub(crate) const FOLLOW_VIEW: &str = "follow";
 /// The drawer of tools is open.
 pub(crate) const TOOLS_VIEW: &str = "tools";
+/// The pinned run is compared. In Play, it is otherwise the run without a remedy.
+pub(crate) const COMPARE_VIEW: &str = "compare";
 /// The time ranges of the charts, by their names in links. The first is the default.
 pub const RANGES: [&str; 3] = ["20s", "2min", "all"];
 
@@ -155,6 +157,10 @@ impl Default for ViewState {
 }
 
 impl ViewState {
+    pub(crate) fn is_comparison(&self) -> bool {
+        self.pinned.is_some() && (!self.is_play() || self.views.iter().any(|view| view == COMPARE_VIEW))
+    }
+
     /// Returns whether the link opens Play.
     pub(crate) fn is_play(&self) -> bool {
         self.views.iter().any(|view| view == PLAY_VIEW || view == PLAYGROUND_VIEW)

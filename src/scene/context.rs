@@ -31,7 +31,9 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
     let draws_all = (0..glyphs.len() as u32).all(|template| view.draws(template) || layout.focus().hides(template));
     let removed_sprite = |id: NodeId| {
         let at = view.to_screen(layout.position(id).filter(|_| draws_all)?);
-        Some(Sprite { at, glyph: Glyph::Worker, family: Family::Work, card: None, is_phone: false })
+        let is_vacancy = |group: &u32| layout.focus().departed.contains(&(id, *group)) && !layout.shows_subject(*group);
+        let card = world.group_index(id).filter(is_vacancy).and_then(|group| layout.card_half_size(group));
+        Some(Sprite { at, glyph: Glyph::Worker, family: Family::Work, card, is_phone: false })
     };
     for (next, node) in world.nodes() {
         while id < next {

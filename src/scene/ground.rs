@@ -81,11 +81,15 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     } else {
         (30_000 / links.len().max(1)).clamp(12, 110)
     } as u8;
+    for (from, to, path) in frames::relayed_links(scene) {
+        if scene.is_road(from, to) {
+            list.ground.path(&path, roads::pen(scene, links.len()));
+        } else {
+            list.ground.path_behind(&path, Pen::new(ColorRole::Line, 1.25).alpha(link_alpha), &list.labels);
+        }
+    }
     roads::draw(scene, &mut list.ground, &links);
     links.iter().for_each(|link| draw_link(scene, list, link, link_alpha));
-    for path in frames::relayed_links(scene) {
-        list.ground.path_behind(&path, Pen::new(ColorRole::Line, 1.25).alpha(link_alpha), &list.labels);
-    }
     draw_successor_arrows(scene, &mut list.ground);
     super::nodes::architecture::draw_call_arrows(scene, &mut list.ground, &list.labels);
     for (from, to) in &list.boundary {
@@ -150,7 +154,7 @@ fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas
     if links.len() <= MAX_AVOIDED_LINKS {
         lines.extend(links.iter().filter(|link| !link.is_faint()).flat_map(|link| link.path.segments()));
     }
-    lines.extend(frames::relayed_links(scene).iter().flat_map(Path::segments));
+    lines.extend(frames::relayed_links(scene).iter().flat_map(|(.., path)| path.segments()));
     list.placer.avoid(&lines);
     if scene.is_detailed {
         lines.extend(areas.iter().flat_map(areas::Area::edges));

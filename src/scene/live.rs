@@ -72,7 +72,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
         super::traffic::losses::draw(scene, &mut placer, list);
     }
     label_sample(scene, &mut placer, list);
-    super::traffic::tags::draw(scene, list);
+    super::traffic::tags::draw(scene, &mut placer, list);
     if let Some((from, to)) = scene.view.divider {
         list.over.line(from, to, Pen::new(ColorRole::Warn, 2.5).dash(Dash::Dashed));
     }

@@ -123,7 +123,7 @@ fn messages_travel_on_the_right_of_their_link() {
             let (from, to) = (layout.position(flight.from).expect("from"), layout.position(flight.to).expect("to"));
             let (from, to) = (view.to_screen(from), view.to_screen(to));
             let at = Point::new(dot.x, dot.y);
-            let t = messages::progress(world.now(), flight.sent, flight.due);
+            let t = progress(world.now(), flight.sent, flight.due);
             assert!(at.distance(from) + at.distance(to) < from.distance(to) * 1.3 + 8.0, "not near its link");
             if layout.bend(flight.from, flight.to) == 0.0 {
                 let side = (to.x - from.x) * (at.y - from.y) - (to.y - from.y) * (at.x - from.x);
@@ -266,8 +266,10 @@ fn hit_testing_finds_nodes_messages_and_links() {
     let (view, layout, list) = draw(&world, &plan, 900.0, 650.0);
     for (id, _) in world.nodes() {
         let at = view.to_screen(layout.position(id).expect("the node has a position"));
-        let near_dot =
-            list.dots.iter().any(|dot| at.distance(Point::new(dot.x, dot.y)) <= display_list::DOT_PRIORITY_RADIUS);
+        let near_dot = list
+            .dots
+            .iter()
+            .any(|dot| at.distance(Point::new(dot.x, dot.y)) <= output::display_list::DOT_PRIORITY_RADIUS);
         if !near_dot {
             assert_eq!(list.hit(at.x, at.y, false), Some(Target::Node(id)));
         }

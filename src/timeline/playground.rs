@@ -31,13 +31,17 @@ impl Timeline {
         let Some(playground) = self.playground() else { return action.for_display(&self.document) };
         let mut action = action.clone();
         if let SimAction::Add { what, .. } = &mut action
-            && let Some(name) = playground.names.get(what)
+            && let Some(group) = self.document.groups.iter().find(|group| group.name == *what)
         {
-            what.clone_from(name);
+            let shown = playground.names.get(what).or(group.display_name.as_ref());
+            shown.map_or(group.node_prefix(), String::as_str).clone_into(what);
             return action;
         }
         let names = self.document.display_names_with(&playground.names);
-        action.map_targets(|target| names.of_node(target).into_owned()).for_display(&self.document)
+        let shown = |target: &str| {
+            playground.names.get(&target.to_owned()).cloned().unwrap_or_else(|| names.of_node(target).into_owned())
+        };
+        action.map_targets(shown).for_display(&self.document)
     }
 }
 

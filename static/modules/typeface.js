@@ -1,4 +1,4 @@
-// Installs the site's typeface. src/scene/text.rs lays out the canvas with its widths.
+// Installs the site's typeface. src/scene/output/text.rs lays out the canvas with its widths.
 
 const FAMILY = "Noto Sans";
 

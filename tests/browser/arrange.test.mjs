@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { openTab } from "./frame.mjs";
 import { setUp } from "./harness.mjs";
 import { spot, standAt } from "./gestures.mjs";
 
@@ -9,6 +10,7 @@ const stage = await setUp();
 
 /** Chooses one of the stage's arrangements. */
 async function arrange(page, words) {
+  await openTab(page, "settings");
   await page.getByRole("button", { name: "Arrange" }).click();
   await page.getByRole("menuitem", { name: words }).click();
 }

@@ -86,7 +86,7 @@ test("Next moves the focus to the new step, and from the last one to the next le
   await page.keyboard.press("Enter");
   await heading(page, "What is a distributed system?");
   await page.locator(".step h2:focus").waitFor();
-  assert((await page.locator("h1").boundingBox()).width > 100, "a phone shows the lesson's name");
+  assert((await page.locator("#scenario").boundingBox()).width > 100, "a phone shows the lesson's name");
 });
 
 test("the keyboard goes from an answer to the action, and from there to Next", async (t) => {

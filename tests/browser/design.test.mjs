@@ -101,7 +101,7 @@ test("components are placed, connected, renamed and moved on the canvas, and und
   await drag(page, await place(page, "orders-db-1"), await place(page, "clients-1"));
   await notice(page, "“orders-db” cannot call “clients”: clients only send requests.");
   const from = await place(page, "clients-1");
-  await drag(page, { x: from.x + 30, y: from.y }, await place(page, "orders-db-1"));
+  await drag(page, { x: from.x + 73, y: from.y }, await place(page, "orders-db-1"));
   await heading(page, "clients → orders-db");
   await page.locator(".state-view").getByText("Next bottleneck: orders-db").waitFor({ state: "attached" });
 

@@ -55,7 +55,7 @@ test("a scenario is opened from a file, and what is wrong with one is said", asy
   await notice(page, "toaster");
   await page.locator("#open-file").setInputFiles(file(JSON.stringify({ ...json, name: "mine", title: "Mine own chat" })));
   await page.locator(".dialog").waitFor({ state: "detached" });
-  assert.equal(await page.locator("#scenario").innerText(), await page.locator("h1").textContent());
+  assert.equal(await page.locator("#scenario").innerText(), "Mine own chat");
 });
 
 test("a history from elsewhere opens where it cannot have been right, and is left as it was", async (t) => {

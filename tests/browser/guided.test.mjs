@@ -40,7 +40,7 @@ for (const [device, options] of sampledInDevelopment(Object.entries({ projector:
     await page.getByText("See how distributed systems work").waitFor();
     const shown = await controls(page);
     assert(shown.length <= 15, shown.join(", "));
-    for (const way of ["All scenarios", "Build your own", "Play"]) assert(shown.includes(way), way);
+    for (const way of ["Chat service", "Build your own", "Play"]) assert(shown.includes(way), way);
     assert.deepEqual([...(await sticksOut(page)), ...(await wrong(page))], []);
 
     await button(page, "It never arrives").click();
@@ -86,6 +86,7 @@ test("a challenge is solved by hand, and the gallery shows it", async (t) => {
   while (parseFloat(await ejectionTime.getAttribute("aria-valuetext")) > 5) await ejectionTime.press("ArrowLeft");
   await button(page, "Test it").click();
   await playUntil(page.getByText(/^Solved, here and in 4 more runs/));
+  await page.locator("#scenario").click();
   await page.getByRole("link", { name: "All scenarios" }).click();
   await page.locator("summary", { hasText: "Side trips" }).click();
   await page.locator('.card[data-name="balancing"]').getByText("★ challenge solved").waitFor();
@@ -162,26 +163,12 @@ test("a notice stays in place until it has faded, and then takes no room", async
   assert.equal(end.height, 0);
 });
 
-test("Play opens the playground and ends the step, and open tools are remembered", async (t) => {
+test("Play opens the playground and ends the step", async (t) => {
   const page = await open(t, "");
   await killAndSkip(page);
-  await openTools(page);
+  await button(page, "Play mode").click();
   await component(page, "supervisor").waitFor({ state: "attached" });
-  await page.locator("#start-lesson").waitFor();
-  await page.goto("about:blank");
-  await page.goto(`${stage.host.url}/#1.raft`);
-  await button(page, "Lesson only").click();
-  await title(page, "The leader crashes");
-});
-
-test("folding the lesson ends its step", async (t) => {
-  const page = await open(t, "#1.balancing");
-  await openTools(page);
-  await page.locator("#mode").click();
-  await page.locator(".answer").first().waitFor();
-  await page.locator(".fold", { hasText: "Lesson" }).click();
-  await page.locator(".fold", { hasText: "Lesson" }).click();
-  await page.locator("#start-lesson").waitFor();
+  assert.equal(await page.locator(".step").count(), 0);
 });
 
 test("the address bar shares the result, and Back returns to it", async (t) => {

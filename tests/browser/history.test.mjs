@@ -43,7 +43,7 @@ test("Back and Forward switch scenarios and restore the work in each", async (t)
 
   await openScenario(page, "raft");
   await titled(page, "Raft consensus · Faultline");
-  assert.equal(page.url(), `${stage.host.url}/?theme=dark#1.raft`);
+  assert(page.url().startsWith(`${stage.host.url}/?theme=dark#1~raft.`), page.url());
   await kill(page, "server-2", 1);
   await page.waitForURL(/kill~server-2/);
 
@@ -101,8 +101,8 @@ test("the next lesson, a pasted link and a file each add one history entry", asy
 
 test("starting a scenario in the editor adds one entry, and edits rewrite it", async (t) => {
   const page = await stage.open(t, "#1.raft");
-  const before = await historyLength(page);
   await useTool(page, "settings", "#edit");
+  const before = await historyLength(page);
   await page.getByRole("button", { name: "A copy of" }).click();
   const title = page.locator('#editor [data-at="title"]');
   for (const text of ["First", "Second"]) {

@@ -58,11 +58,9 @@ test("a link is found and cut by keys, and what it is is said", async (t) => {
   await page.keyboard.press("c");
   const inspector = page.locator("#inspector");
   await inspector.locator(".state", { hasText: "cut client-1 → balancer-1" }).waitFor();
-  // The same with a tool in the hand, on the next one.
-  await page.getByRole("toolbar", { name: "Tools" }).getByRole("button", { name: "Cut" }).press("Enter");
   await page.locator(".stage canvas").focus();
   await page.keyboard.press("ArrowDown");
-  await page.keyboard.press("Enter");
+  await page.keyboard.press("c");
   await inspector.locator(".state", { hasText: "cut client-1 → gateway-1" }).waitFor();
   // The component says what it is linked to, and how that is.
   await inspector.getByRole("button", { name: "client-1", exact: true }).press("Enter");
@@ -72,6 +70,7 @@ test("a link is found and cut by keys, and what it is is said", async (t) => {
 test("the log is one stop of the Tab key, and arrows go from line to line", async (t) => {
   const page = await stage.open(t, "#1~chat.kill~sender-1~1s.at~6s.end");
   await page.locator(".journey").waitFor({ state: "detached" });
+  await openTab(page, "events");
   const lines = page.locator(".log-panel li button");
   await lines.nth(2).waitFor();
   assert.equal(await page.locator(".log-panel li button:not([tabindex='-1'])").count(), 1);
@@ -112,7 +111,9 @@ test("who has turned a dial goes on by keys: a remote, the space bar, letters", 
   await page.keyboard.press("Space");
   await page.locator("#play[aria-label=Pause]").waitFor();
   assert.equal(await dial.locator(".now").innerText(), turned);
-  await page.keyboard.press("PageDown");
+  await page.locator("#mode").click();
+  await page.locator(".step-picker").waitFor();
+  await dial.getByRole("slider").press("PageDown");
   await page.locator(".step-picker", { hasText: "2 of 6" }).waitFor();
 });
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openTab, useTool } from "./frame.mjs";
+import { openTab, useTool, withTools } from "./frame.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { clock, notice, standAt } from "./gestures.mjs";
 import { openWithTasks } from "./task-lesson.mjs";
@@ -21,7 +21,6 @@ test("a task is shown, and ticks", async (t) => {
 
 test("a lesson goes on by itself", async (t) => {
   const page = await stage.open(t, "#1~raft.end");
-  await page.locator("#mode").click();
   await useTool(page, "settings", "#hands-free");
   assert.equal(await page.locator("#hands-free").getAttribute("aria-pressed"), "true");
   await page.locator("#speed").selectOption("5×");
@@ -41,7 +40,7 @@ test("a lecture has big type and goes by a presenter's remote", async (t) => {
   await page.locator(".count", { hasText: "2 of 7" }).waitFor();
   await page.keyboard.press("PageUp");
   await page.locator(".count", { hasText: "1 of 7" }).waitFor();
-  for (const part of [".toolbar .fault", ".state-view", ".steps .next"]) {
+  for (const part of ["#tools", ".state-view", ".steps .next"]) {
     const box = await page.locator(part).last().boundingBox();
     assert(box.width > 0 && box.x + box.width <= 1280 && box.y + box.height <= 720, part);
   }
@@ -58,7 +57,7 @@ test("a lecture has big type and goes by a presenter's remote", async (t) => {
 });
 
 test("a run stops at a breakpoint", async (t) => {
-  const page = await stage.open(t, "#1~raft.end");
+  const page = await stage.open(t, "#1.raft");
   await standAt(page, 0);
   await page.keyboard.press("Shift+B");
   const dialog = page.getByRole("dialog", { name: "Breakpoints" });
@@ -82,6 +81,7 @@ test("from a broken promise to what broke it, and a link that leads others there
   await page.locator(".promises ol").getByRole("button", { name: "Show" }).first().click();
   await page.locator("#inspector").waitFor();
   assert((await clock(page)) <= 3.1);
+  await openTab(page, "experiment");
   await page.getByRole("button", { name: "Copy link" }).first().click();
   await notice(page, /Copied. Only this computer/);
   const copied = await page.evaluate(() => navigator.clipboard.readText());
@@ -95,7 +95,7 @@ test("a link opens the views, the step and the message that were shared", async 
   const page = await stage.open(t, "#1~raft.at~3s.view~log.view~trace.step~3.end");
   await page.getByRole("group", { name: "Log", exact: true }).waitFor();
   await page.getByRole("group", { name: "Trace", exact: true }).waitFor();
-  await page.getByRole("button", { name: "Go to step 3 of the lesson" }).click();
+  await page.locator("#mode").click();
   await page.getByRole("heading", { name: "When is a write safe?" }).waitFor();
 });
 
@@ -123,6 +123,6 @@ test("what was done survives that the page is loaded again", async (t) => {
   assert.equal(await clock(page), 3);
   // Gone to by its address, it begins anew.
   await page.goto("about:blank");
-  await page.goto(stage.host.url);
+  await page.goto(withTools(stage.host.url));
   await page.getByRole("button", { name: "sender-1, up" }).waitFor({ state: "attached" });
 });

@@ -167,7 +167,10 @@ async function positionIn(image, name) {
   const [x, y] = new RegExp(`<text x="([\\d.]+)" y="([\\d.]+)"[^>]*>${name}<`).exec(svg).slice(1).map(Number);
   const circles = [...svg.matchAll(/<circle cx="([\d.]+)" cy="([\d.]+)" r="([\d.]+)"/g)].map((match) => match.slice(1).map(Number));
   const distance = ([cx, cy]) => Math.hypot(cx - x, cy - y);
-  const [[cx, cy]] = circles.filter((circle) => circle[2] > 10).sort((a, b) => distance(a) - distance(b));
+  const rects = [...svg.matchAll(/<rect x="([\d.]+)" y="([\d.]+)" width="([\d.]+)" height="([\d.]+)" rx="10"/g)].map((match) => match.slice(1).map(Number));
+  const card = rects.find(([left, top, w, h]) => left < x && x < left + w && top < y && y < top + h);
+  const [round] = circles.filter((circle) => circle[2] > 10).sort((a, b) => distance(a) - distance(b));
+  const [cx, cy] = card ? [card[0] + card[2] / 2, card[1] + card[3] / 2] : round;
   const box = await image.boundingBox();
   const scale = Math.min(box.width / width, box.height / height);
   return [box.x + box.width / 2 + (cx - width / 2) * scale, box.y + box.height / 2 + (cy - height / 2) * scale];

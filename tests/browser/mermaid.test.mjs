@@ -30,7 +30,7 @@ const drop = (page, name, content) =>
 test("a flowchart pasted on the first screen runs, and a guess can be corrected and undone", async (t) => {
   const page = await stage.open(t, "", { ...CLIPBOARD, firstVisit: true });
   await paste(page, SHOP);
-  await componentIs(page, "cart-api-2", "up");
+  await componentIs(page, "Cart API-2", "up");
   await clockPasses(page, 0.3);
   await page.getByText("line 4: Postgres → Cart API x2 was dropped").waitFor();
   await page.locator(".losses").getByRole("row", { name: "postgres all" }).waitFor();
@@ -41,9 +41,9 @@ test("a flowchart pasted on the first screen runs, and a guess can be corrected 
   const guess = page.locator(".guesses").getByLabel("Sessions");
   assert.equal(await guess.inputValue(), "SQL database");
   await guess.selectOption("Cache");
-  await page.locator(".losses").getByRole("row", { name: /^postgres \d+%/ }).waitFor();
+  await page.locator(".losses").getByRole("row", { name: /^Postgres \d+%/ }).waitFor();
   await share(page, "Files");
-  assert.match((await download(page, "Architecture, Mermaid")).bytes.toString(), /"sessions"\)\]:::cache/);
+  assert.match((await download(page, "Architecture, Mermaid")).bytes.toString(), /"Sessions"\)\]:::cache/);
   await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "Undo edit" }).click();
   await page.waitForFunction(() => [...document.querySelectorAll(".guesses select")].every((select) => select.value !== "Cache"));
@@ -55,18 +55,18 @@ test("one click answers a question and changes the table of losses, and Undo ask
   await paste(page, "flowchart LR\n  Users --> API --> Postgres & Celery");
   const question = page.locator(".questions li").filter({ hasText: "Does API wait for Celery? Assumed: no." });
   const loss = (name) => page.locator(".losses").getByRole("row", { name }).waitFor();
-  await loss(/^celery none/);
+  await loss(/^Celery none/);
   assert((await question.boundingBox()).y < (await page.locator(".losses").boundingBox()).y);
   await screenshot(page, "mermaid-question");
 
   await question.getByRole("button", { name: "Yes", exact: true }).click();
-  await loss(/^celery all/);
+  await loss(/^Celery all/);
   assert.equal(await page.locator(".questions li").count(), 0);
 
   await page.getByRole("button", { name: "Undo edit" }).click();
   await question.getByRole("button", { name: "No", exact: true }).click();
   await question.waitFor({ state: "detached" });
-  await loss(/^celery none/);
+  await loss(/^Celery none/);
   assert.deepEqual(await wrong(page), []);
 });
 
@@ -85,29 +85,29 @@ test("the table of losses has all its rows from the start, so the palette does n
 test("paste, break, fix and compare keeps the fault in both runs", async (t) => {
   const page = await stage.open(t, "", { ...CLIPBOARD, width: 1440, height: 900 });
   await paste(page, SHOP);
-  await componentIs(page, "postgres-1", "up");
+  await componentIs(page, "Postgres", "up");
   await standAt(page, 2);
-  await press(page, "postgres-1", "k");
-  await click(page, "cart-api-1");
+  await press(page, "Postgres", "k");
+  await click(page, "Cart API-1");
   await page.getByRole("button", { name: "Add a replica" }).click();
-  await componentIs(page, "cart-api-3", "up");
-  await componentIs(page, "postgres-1", "crashed");
+  await componentIs(page, "Cart API-3", "up");
+  await componentIs(page, "Postgres", "crashed");
   await useTool(page, "experiment", "#compare");
-  await page.locator(".changes").getByText("cart-api: replicas 2 → 3").waitFor();
+  await page.locator(".changes").getByText("Cart API: replicas 2 → 3").waitFor();
   assert.equal(await page.locator(".changes span").count(), 1);
 });
 
 test("bad input names its line and keeps the design", async (t) => {
   const page = await stage.open(t, "", CLIPBOARD);
   assert(await drop(page, "design.md", `# Shop\n\n\`\`\`mermaid\n${SHOP}\n\`\`\`\n`));
-  await componentIs(page, "nginx-1", "up");
+  await componentIs(page, "nginx", "up");
   await paste(page, "graph TD\n  a --> b[Open\n");
   await notice(page, "line 2: the closing “]” is missing");
   await paste(page, "Some notes");
   await notice(page, "no Mermaid flowchart");
   assert(await drop(page, "compose.yaml", "services:\n  web:\n    image: nginx\n"));
   await notice(page, "has no calls between its services");
-  await componentIs(page, "nginx-1", "up");
+  await componentIs(page, "nginx", "up");
 });
 
 test("on a phone, the editor has a field for a flowchart", async (t) => {

@@ -106,7 +106,7 @@ test("on a phone, a dial stands beside the task that speaks of it, and a finger 
 test("two fingers zoom about the point between them", async (t) => {
   const page = await stage.open(t, "", PHONE);
   await standAt(page, 2);
-  const [one, other] = [await place(page, "gateway-1"), await place(page, "sender-2")];
+  const [one, other] = [await place(page, "gateway-1"), await place(page, "client-1")];
   const [left, right] = one.x < other.x ? [one, other] : [other, one];
   const apart = right.x - left.x;
   const touch = await page.context().newCDPSession(page);
@@ -122,7 +122,7 @@ test("two fingers zoom about the point between them", async (t) => {
   await fingers("touchEnd");
   await seldom(page, "#theme"); // whatever is done refreshes the places
   await page.locator("html[data-theme=dark]").waitFor();
-  const [l, r] = [await place(page, "gateway-1"), await place(page, "sender-2")].sort((a, b) => a.x - b.x);
+  const [l, r] = [await place(page, "gateway-1"), await place(page, "client-1")].sort((a, b) => a.x - b.x);
   const wider = (r.x - l.x) / apart;
   assert(Math.abs(wider - 1.5) < 0.06, `from 40 to 60 pixels is half as much again: ${wider}`);
   assert(Math.abs((l.x + r.x) / 2 - middle.x) < 4, "what was between the fingers stays there");

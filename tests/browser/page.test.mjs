@@ -44,7 +44,7 @@ test("keys work from the beginning, and after a click on nothing", async (t) => 
   await playing("Pause");
   await page.keyboard.press("Space");
   await playing("Play");
-  await page.locator("aside.lesson").click({ position: { x: 4, y: 300 } });
+  await page.locator(".health").click({ position: { x: 4, y: 4 } });
   await page.keyboard.press("Space");
   await playing("Pause");
 });

@@ -147,10 +147,10 @@ test("Play is one click from the gallery and from a lesson, and Tools keeps its 
   await pause(page);
   await press(page, "balancer", "k");
   await button(page, "Tools").click();
-  await page.locator("#compare").waitFor();
+  await page.locator(".drawer").waitFor();
   await page.locator("#speed").selectOption("1×");
   await later(page, 3);
-  await page.locator(".alarm").getByText("requests that succeed: 0%").waitFor();
+  await page.locator(".health .bad", { hasText: "requests that succeed" }).getByText("0%", { exact: true }).waitFor();
   await button(page, "Tools").click();
   await answer(page, "You killed balancer.");
 });

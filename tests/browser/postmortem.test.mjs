@@ -18,7 +18,7 @@ const SHOP = `flowchart LR
 async function paste(page) {
   await page.evaluate((text) => navigator.clipboard.writeText(text), SHOP);
   await page.keyboard.press("ControlOrMeta+V");
-  await componentIs(page, "stripe-1", "up");
+  await componentIs(page, "Stripe", "up");
   await openTools(page);
 }
 
@@ -48,9 +48,9 @@ test("paste, break, fix and a before-and-after report take at most 12 actions", 
   // A paste, a click or an entry in one field is an action. Seeking stands in for waiting.
   const actions = [
     () => paste(page).then(() => standAt(page, 5)),
-    () => click(page, "stripe-1"),
+    () => click(page, "Stripe"),
     () => button(page, "Slow for 20 s").click().then(() => standAt(page, 10)),
-    () => click(page, "orders-1"),
+    () => click(page, "Orders-1"),
     () => button(page, "→ stripe").click(),
     () => type(page.locator(".selection").getByLabel("Timeout").first(), "200ms"),
     () => page.locator(".selection").getByLabel("Ignore failures").check(),
@@ -77,16 +77,16 @@ test("a fault's bar is moved, resized, kept across edits, deleted and restored",
   const page = await stage.open(t, "", OPTIONS);
   await paste(page);
   await standAt(page, 2);
-  await click(page, "postgres-1");
+  await click(page, "Postgres");
   await button(page, "Down for 20 s").click();
-  await componentIs(page, "postgres-1", "crashed");
+  await componentIs(page, "Postgres", "crashed");
   const second = (await page.locator(".fault-bars").boundingBox()).width / 60;
   const dragBy = async (locator, seconds) => {
     const from = await pointIn(locator);
     await drag(page, from, { ...from, x: from.x + seconds * second });
   };
   await dragBy(bar(page, "kill postgres, 2–22 s"), 8);
-  await componentIs(page, "postgres-1", "up");
+  await componentIs(page, "Postgres", "up");
   await dragBy(bar(page, "10–30 s").locator(".end"), -15);
   await dragBy(bar(page, "10–15 s").locator(".start"), -9);
   await bar(page, "1–15 s").press("Shift+ArrowLeft");
@@ -105,22 +105,22 @@ test("two regions are drawn and filled, and the users of a lost one survive", as
   await paste(page);
   await pause(page);
   await page.getByRole("searchbox").fill("region");
-  for (const node of ["nginx-1", "postgres-1"]) await drag(page, await pointIn(button(page, "Region")), await place(page, node));
-  const inFirst = { x: (await place(page, "postgres-1")).x, y: (await place(page, "nginx-1")).y };
-  await drag(page, await place(page, "users-1"), inFirst);
+  for (const node of ["nginx", "Postgres"]) await drag(page, await pointIn(button(page, "Region")), await place(page, node));
+  const inFirst = { x: (await place(page, "Postgres")).x, y: (await place(page, "nginx")).y };
+  await drag(page, await place(page, "Users"), inFirst);
   const delay = page.getByLabel("Round trip region1 ↔ region2");
   await type(delay, "far");
   await notice(page, 'found "far"');
   await type(delay, "120");
-  await click(page, "orders-1");
+  await click(page, "Orders-1");
   for (const name of ["region1", "region2"]) await page.getByRole("checkbox", { name }).check();
   assert.equal(await delay.inputValue(), "120ms");
-  await click(page, "users-1");
+  await click(page, "Users");
   assert.ok(await page.getByRole("checkbox", { name: "region1" }).isChecked());
 
   await page.locator(".regions").getByRole("group", { name: "region1" }).getByRole("button", { name: "Down for 20 s" }).click();
-  await componentIs(page, "orders-1", "crashed");
-  for (const name of ["users-1", "orders-2"]) await componentIs(page, name, "up");
+  await componentIs(page, "Orders-1", "crashed");
+  for (const name of ["Users", "Orders-2"]) await componentIs(page, name, "up");
   await screenshot(page, "regions");
   assert.deepEqual(await wrong(page), []);
   await page.setViewportSize({ width: 390, height: 844 });

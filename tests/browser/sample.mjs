@@ -7,10 +7,14 @@ export const IS_LONG = Boolean(process.env.FAULTLINE_LONG);
 export const LONG_ONLY = { skip: !IS_LONG && "runs in make test-long" };
 
 /** Returns the first scenario of each category in the picker, or all. The native tests always cover all. */
-export function sampledScenarios(page) {
+export async function sampledScenarios(page) {
+  await page.locator("#scenario").click();
+  await page.locator(".found").waitFor();
+  const all = await page.locator(".found button").evaluateAll((buttons) => buttons.map((button) => [button.id.replace("open-", ""), button.querySelector("span").textContent]));
+  await page.keyboard.press("Escape");
   // The exercises open in the code editor, which has its own tests.
-  const selector = `#scenario optgroup:not([label="Write it yourself"]) option${IS_LONG ? "" : ":first-child"}`;
-  return page.locator(selector).evaluateAll((options) => options.map((option) => option.value));
+  const isWanted = ([, category], index) => category !== "Write it yourself" && (IS_LONG || category !== all[index - 1]?.[1]);
+  return all.filter(isWanted).map(([name]) => name);
 }
 
 /** Returns every `step`th item, starting at the index `first`, or all. */

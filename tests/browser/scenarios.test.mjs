@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openScenario } from "./frame.mjs";
+import { openTab, withTools } from "./frame.mjs";
 import { sampledInDevelopment } from "./dist.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { sampledScenarios } from "./sample.mjs";
@@ -20,16 +20,15 @@ const colours = (page) =>
     return seen.size;
   });
 
-/** The components whose middle is beside the canvas or under the tools. */
+/** The components whose middle is beside the canvas. */
 const hidden = (page) =>
   page.evaluate(() => {
     const canvas = document.querySelector(".stage canvas").getBoundingClientRect();
-    const top = document.querySelector(".stage").getBoundingClientRect().top;
     const parts = [...document.querySelectorAll("[aria-label=Nodes] button")];
     if (parts.length === 0) throw new Error("no nodes found");
     const out = parts.filter((part) => {
       const [x, y] = [Number(part.dataset.x), Number(part.dataset.y)];
-      return x < 0 || x > canvas.width || y + canvas.top < top || y > canvas.height;
+      return x < 0 || x > canvas.width || y < 0 || y > canvas.height;
     });
     return out.map((part) => part.textContent);
   });
@@ -40,7 +39,8 @@ test("every scenario runs for three seconds and is all there, on a desk and on a
   assert(names.length >= 8, `${names.length} scenarios in the list`);
   for (const name of sampledInDevelopment(names, 3)) {
     await page.setViewportSize({ width: 1440, height: 900 });
-    await openScenario(page, name);
+    await page.goto(withTools(`${stage.host.url}/#1.${name}`));
+    await openTab(page, "settings");
     await page.waitForFunction(() => parseFloat(document.querySelector("#clock").textContent) < 3);
     await page.locator("#speed").selectOption("5×");
     await clockPasses(page, 3);

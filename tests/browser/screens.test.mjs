@@ -20,13 +20,13 @@ const ACCEPTS = !["", "0", undefined].includes(process.env.UPDATE_GOLDEN);
 /** How much of a picture may differ. */
 const TOLERATED = 0.003;
 const SIZES = [[1440, 900], [1024, 768], [390, 844]];
-/** What stands in the link, and the tab that shows it on a narrow screen. */
+/** What stands in the link. */
 const VIEWS = {
-  stage: ["chat.at~3s.pick~gateway-1", "Selected"],
-  "space-time": ["chat.at~3s.view~space-time", "Views"],
-  log: ["chat.at~3s.view~log", "Views"],
-  trace: ["chat.at~3s.view~trace", "Views"],
-  charts: ["chat.at~3s.view~charts", "Views"],
+  stage: "chat.at~3s.pick~gateway-1",
+  "space-time": "chat.at~3s.view~space-time",
+  log: "chat.at~3s.view~log",
+  trace: "chat.at~3s.view~trace",
+  charts: "chat.at~3s.view~charts",
 };
 
 const file = (folder, name) => fileURLToPath(new URL(`${folder}/${name}.png`, import.meta.url));
@@ -47,7 +47,7 @@ async function compare(page, name) {
   assert.fail(`${name}: ${(share * 100).toFixed(1)} % differ; tests/browser/out/${name}-differs.png shows where. If it is right: make screens`);
 }
 
-for (const [view, [link, tab]] of Object.entries(VIEWS)) {
+for (const [view, link] of Object.entries(VIEWS)) {
   test(view, async (t) => {
     const page = await stage.goto(t, "about:blank", { reducedMotion: true });
     await page.goto(`${stage.host.url}/#1~${link}.end`);
@@ -55,7 +55,6 @@ for (const [view, [link, tab]] of Object.entries(VIEWS)) {
     await page.locator(".journey").waitFor({ state: "detached" });
     for (const [width, height] of SIZES) {
       await page.setViewportSize({ width, height });
-      if (width < 760) await page.getByRole("tab", { name: tab }).click();
       await page.mouse.move(0, 0);
       for (const theme of ["light", "dark"]) {
         await page.emulateMedia({ colorScheme: theme });

@@ -12,7 +12,7 @@ test("a box is drawn around two gateways, and one key kills both", async (t) => 
   await standAt(page, 2);
   const [a, b] = [await place(page, "gateway-1"), await place(page, "gateway-2")];
   await page.keyboard.down("Shift");
-  await page.mouse.move(a.x - 30, a.y - 30);
+  await page.mouse.move(a.x - 80, a.y - 30);
   await page.mouse.down();
   await page.mouse.move(b.x + 30, b.y + 30, { steps: 4 });
   await page.mouse.up();

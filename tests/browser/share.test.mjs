@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { test } from "node:test";
+import { withTools } from "./frame.mjs";
 import { setUp, started, visit } from "./harness.mjs";
 import { clock, clockPasses, componentIs, later, notice, press, standAt } from "./gestures.mjs";
 import { holdSeek, hurried } from "./playback.mjs";
@@ -53,6 +54,11 @@ test("where copying is not allowed, the link is there to copy by hand", async (t
 
 test("the sender chooses what whoever opens the link sees first", async (t) => {
   const page = await stage.open(t);
+  await shared(page);
+  assert.equal(await page.locator(".qr").count(), 0, "no phone could open a local address");
+  await page.evaluate(() => localStorage.setItem("faultline.public-address", "https://example.org/"));
+  await page.goto("about:blank");
+  await page.goto(withTools(stage.host.url));
   const first = await shared(page);
   const place = () => page.locator("#copy-moment").boundingBox();
   const [before, code] = [await place(), await page.locator(".qr path").getAttribute("d")];

@@ -21,7 +21,7 @@ async function openWith(t, flowchart) {
   const page = await stage.open(t, "", { permissions: ["clipboard-read", "clipboard-write"], firstVisit: true, width: 1440, height: 900 });
   await page.evaluate((text) => navigator.clipboard.writeText(text), flowchart);
   await page.keyboard.press("ControlOrMeta+V");
-  await componentIs(page, "shop-api-1", "up");
+  await componentIs(page, "Shop API", "up");
   await openTools(page);
   return page;
 }
@@ -41,10 +41,10 @@ test("slow payments hold up browsing, a bulkhead fixes it, and the report says w
   const editor = page.locator("#editor");
   // Seeking stands in for waiting.
   await standAt(page, 5);
-  await click(page, "payment-provider-1");
+  await click(page, "Payment provider");
   await button(editor, "Slow for 20 s").click();
   await standAt(page, 15);
-  await click(page, "shop-api-1");
+  await click(page, "Shop API");
   await button(editor, "→ payment-provider").click();
   assert.equal(await editor.getByRole("textbox", { name: "Retries", exact: true }).inputValue(), "0");
   await editor.getByLabel("Bulkhead (calls at once)").fill("6");

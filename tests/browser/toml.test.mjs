@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { openTab } from "./frame.mjs";
 import { BINARY } from "./binary.mjs";
 import { componentIs, notice, sticksOut } from "./gestures.mjs";
 import { DIST, setUp, STRICT_CSP } from "./harness.mjs";
@@ -45,6 +46,7 @@ test("the parser is downloaded on demand, and gives the document that the comman
   assert(!stage.host.requests.includes("/toml.js"));
   await drop(page, SHOP.replaceAll("\n", "\r\n"));
   await componentIs(page, "api-2", "up");
+  await openTab(page, "charts");
   await page.locator(".vitals").getByText("Errors by reason").first().waitFor({ state: "attached" });
 
   const folder = mkdtempSync(join(tmpdir(), "faultline-"));
@@ -72,13 +74,13 @@ test("an event that raises the error rate is listed as a fault", async (t) => {
   const page = await stage.open(t);
   const set = (at, value) => `{ at = "${at}", then = [{ set = { node = "api", field = "error_rate", value = ${value} } }] }`;
   await drop(page, SHOP.replace("[gallery]", `events = [${set("10s", 0.5)}, ${set("20s", 0)}]\n\n[gallery]`));
-  await page.locator(".design-summary li").filter({ hasText: "10–20 s" }).waitFor();
+  await page.locator(".fault-bar").filter({ hasText: "10–20 s" }).waitFor();
 });
 
 test("a flowchart whose arrows look like TOML is still a flowchart", async (t) => {
   const page = await stage.open(t, "", CLIPBOARD);
   await paste(page, "flowchart LR\n  users ==> api\n");
-  await componentIs(page, "api-1", "up");
+  await componentIs(page, "api", "up");
 });
 
 test("?src= opens TOML, or names the line of its error", async (t) => {

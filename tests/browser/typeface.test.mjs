@@ -32,7 +32,7 @@ test("the app, an embed and the gallery have both weights under the strict CSP",
 });
 
 test("the canvas is laid out with the widths of the shipped font", async (t) => {
-  const source = readFileSync(new URL("../../src/scene/text.rs", import.meta.url), "utf8");
+  const source = readFileSync(new URL("../../src/scene/output/text.rs", import.meta.url), "utf8");
   const table = /ADVANCE_WIDTHS: \[u16; 95\] = \[([^\]]*)\]/.exec(source)[1].match(/\d+/g).map(Number);
   const page = await stage.open(t, "#1.raft");
   const widths = await page.evaluate(() => {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openTab } from "./frame.mjs";
+import { openTab, useTool } from "./frame.mjs";
 import { screenshot, setUp } from "./harness.mjs";
 import { clock, later, notice, picture, settled, standAt, sticksOut } from "./gestures.mjs";
 
@@ -22,7 +22,7 @@ async function drawn(page, message) {
 }
 
 test("the diagram opens by key and by button, and a click on a message tells what it is", async (t) => {
-  const page = await stage.open(t, "#1~raft.end");
+  const page = await stage.open(t, "#1.raft");
   await standAt(page, 3);
   await page.keyboard.press("1");
   await diagram(page).locator("canvas").waitFor();
@@ -41,7 +41,7 @@ test("the diagram opens by key and by button, and a click on a message tells wha
 });
 
 test("by keys one goes from message to message and along causes", async (t) => {
-  const page = await stage.open(t, "#1~raft.end");
+  const page = await stage.open(t, "#1.raft");
   await standAt(page, 3);
   await page.keyboard.press("1");
   await diagram(page).locator("canvas").focus();
@@ -63,7 +63,7 @@ test("by keys one goes from message to message and along causes", async (t) => {
 });
 
 test("a message is dragged to arrive later, and what was before is kept", async (t) => {
-  const page = await stage.open(t, "#1~raft.end");
+  const page = await stage.open(t, "#1.raft");
   await standAt(page, 3);
   await page.keyboard.press("1");
   const message = messages(page).filter({ hasText: "AppendEntries" }).nth(8);
@@ -127,7 +127,7 @@ test("two views stand beside each other, as high as one wants them, and nothing 
   await page.waitForFunction((before) => document.querySelector(".dock").clientHeight > before, before);
   for (const width of [800, 1024, 1440]) {
     await page.setViewportSize({ width, height: 800 });
-    await page.waitForFunction((width) => document.querySelector(".dock").clientWidth === width, width);
+    await page.waitForFunction((width) => document.querySelector(".page").clientWidth === width, width);
     assert.deepEqual(await sticksOut(page), [], `what leaves the window at ${width} pixels`);
   }
 });
@@ -135,10 +135,10 @@ test("two views stand beside each other, as high as one wants them, and nothing 
 test("on a phone the views are a sheet", async (t) => {
   const page = await stage.open(t, "", { width: 390, height: 844, hasTouch: true, isMobile: true });
   await standAt(page, 2);
-  await page.getByRole("tab", { name: "Views" }).tap();
+  await useTool(page, "events", "#view-space-time");
   await diagram(page).locator("canvas").waitFor();
   await screenshot(page, "phone-views");
   assert.deepEqual(await sticksOut(page), []);
   await diagram(page).getByRole("button", { name: "Close Space–time" }).tap();
-  await page.getByRole("tab", { name: "Lesson", selected: true }).waitFor();
+  await page.getByRole("tab", { name: "Events", selected: true }).waitFor();
 });

@@ -282,6 +282,10 @@ impl Player {
                 let panels = self.state_view();
                 self.views.draw_state(&panels, size, self.viewport.view(), list);
             }
+            (ViewKind::Both, _) if self.mode == Mode::Interactive && self.tools.is_open => {
+                let panels = self.other_panels();
+                self.views.draw_state(&panels, size, self.viewport.view(), list);
+            }
             _ => self.views.draw(kind, size, &self.timeline, &self.state.playback, self.viewport.view(), list),
         }
     }
@@ -323,6 +327,18 @@ impl Player {
     pub(crate) fn visible_panels(&self) -> Vec<Panel> {
         let hidden = self.screen().map(|screen| self.templates_of(&screen.hidden)).unwrap_or_default();
         queries::state_view::panels_without(&self.timeline, self.view().selected, &hidden)
+    }
+
+    /// Returns the panels that the open step does not show, for the drawer.
+    pub(crate) fn other_panels(&self) -> Vec<Panel> {
+        let shown = self.step_panels();
+        let mut panels = queries::state_view::panels_without(
+            &self.timeline,
+            self.view().selected,
+            &self.viewport.undrawn_groups().0,
+        );
+        panels.retain(|panel| shown.iter().all(|own| own.id != panel.id));
+        panels
     }
 
     /// Returns how an embed shows the state view.
@@ -485,7 +501,7 @@ impl Player {
 
     /// Returns the display state that a link carries.
     pub fn display_state(&self) -> ViewState {
-        let display = links::display_state(
+        let mut display = links::display_state(
             &self.timeline,
             &self.state.playback,
             &self.viewport,
@@ -493,12 +509,16 @@ impl Player {
             &self.lesson,
             &self.state.bookmarks,
         );
-        let mut views = display.views.clone();
-        views.extend(self.mode_view_name().map(str::to_owned));
-        if self.has_tools() {
-            views.push(link::TOOLS_VIEW.to_owned());
+        display.pinned = self.pinned().map(link::BaselineRun::from_timeline);
+        display.views.extend(self.mode_view_name().map(str::to_owned));
+        if display.pinned.is_some() && display.is_play() {
+            display.views.push(link::COMPARE_VIEW.to_owned());
         }
-        ViewState { pinned: self.pinned().map(link::BaselineRun::from_timeline), views, ..display }
+        // A comparison always opens with the drawer, which has its results.
+        if self.has_tools() && display.pinned.is_none() {
+            display.views.push(link::TOOLS_VIEW.to_owned());
+        }
+        display
     }
 
     /// Returns the link contents for the cursor. A run that has not started yields a plain link to the scenario.

@@ -57,6 +57,6 @@ impl Player {
     pub(super) fn restore_tools(&mut self, display: &ViewState) {
         let has_view = |name: &str| display.views.iter().any(|view| view == name);
         let has_mode = display.is_play() || has_view(GUIDED_VIEW) || self.has_code() && self.views().is_empty();
-        self.tools.is_open = has_view(TOOLS_VIEW) || display.pinned.is_some() || !has_mode && !self.is_pristine;
+        self.tools.is_open = has_view(TOOLS_VIEW) || display.is_comparison() || !has_mode && !self.is_pristine;
     }
 }

@@ -135,8 +135,16 @@ impl Viewport {
 
     /// Returns the canvas height, in pixels, at which the layout fills the current width.
     pub fn preferred_height(&self) -> f32 {
-        // A board fills whatever it is given.
-        if self.layout.is_board() { self.view.height } else { self.view.height_wanted(&self.layout) }
+        const MARGIN: f32 = 40.0;
+        let Some((min, max)) = self.layout.bounds().filter(|_| self.layout.is_board()) else {
+            return self.view.height_wanted(&self.layout);
+        };
+        // The plot and a panel take their room in proportion to the canvas.
+        if self.view.insets != Insets::default() {
+            return self.view.height;
+        }
+        let cards = (0..self.template_count).filter_map(|template| self.layout.card_half_size(template));
+        max.y - min.y + 2.0 * (cards.map(|half| half.y).fold(0.0, f32::max) + MARGIN)
     }
 
     pub fn layout_kind(&self) -> LayoutKind {

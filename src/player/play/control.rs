@@ -165,8 +165,11 @@ impl Player {
             }
             (false, false) => self.enter_play(),
         }
-        self.pin(link.shown.pinned.as_ref());
-        self.restore_replay(&link.shown);
+        if link.shown.is_comparison() {
+            self.pin(link.shown.pinned.as_ref());
+        } else {
+            self.restore_replay(&link.shown);
+        }
         is_plain
     }
 

@@ -1,6 +1,6 @@
 //! The shapes of nodes.
 
-use crate::model::state::Badge;
+use crate::model::state::{Badge, Hue};
 use crate::model::{Icon, Node};
 use crate::scene::context::{MAX_DETAILED, Scene};
 use crate::scene::nodes::glyph::{self, Sprite};
@@ -57,12 +57,15 @@ pub(super) fn draw_body(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node:
     let (fill, icon_color) = if solid { (color, ColorRole::Paper) } else { (tint, color) };
     if let Some(half) = sprite.card {
         // Strong color is left for what moves, what is wrong, and what a protocol points out.
-        let has_hue = badge.is_some_and(|badge| badge.hue.is_some());
+        let hue = badge.and_then(|badge| badge.hue);
+        // The slots and the status of a card already show its load.
+        let is_load = matches!(hue, Some(Hue::Caution | Hue::Bad)) && !scene.layout.shows_subject(node.template);
+        let has_hue = hue.is_some() && !is_load;
         let tint = if has_hue { tint } else { ColorRole::Paper };
         let (fill, pen) = match status {
             Status::Up if is_degraded(node) => (tint, Pen::new(ColorRole::Warn, 3.5)),
             Status::Up if sprite.is_phone => (ColorRole::Paper, Pen::new(ColorRole::Text, 2.0)),
-            Status::Up if solid => (tint, Pen::new(color, 3.5)),
+            Status::Up if solid && !is_load => (tint, Pen::new(color, 3.5)),
             Status::Up if has_hue || scene.layout.shows_subject(node.template) => (tint, Pen::new(color, 1.5)),
             Status::Up => (tint, Pen::new(ColorRole::Line, 1.25)),
             Status::Starting => (ColorRole::Paper, Pen::new(color, 2.0).dash(Dash::Dotted)),

@@ -83,7 +83,7 @@ impl DrawnFrame {
 }
 
 /// Returns the lines from each client to the nodes that it reaches through a relay.
-pub(super) fn relayed_links(scene: &Scene) -> Vec<Path> {
+pub(super) fn relayed_links(scene: &Scene) -> Vec<(NodeId, NodeId, Path)> {
     let relays = &scene.layout.focus().relays;
     if relays.is_empty() {
         return Vec::new();
@@ -95,7 +95,7 @@ pub(super) fn relayed_links(scene: &Scene) -> Vec<Path> {
         for (to, node, sprite) in scene.shapes() {
             // A relay talks to a supervisor about itself, and passes nothing on to it.
             if !matches!(sprite.family, Family::People | Family::Control) && share_relay(client, node) {
-                paths.extend(scene.path(from, to));
+                paths.extend(scene.path(from, to).map(|path| (from, to, path)));
             }
         }
     }

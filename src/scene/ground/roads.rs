@@ -24,14 +24,19 @@ impl Scene<'_> {
     }
 }
 
+/// Roads get narrower as they multiply.
+pub(super) fn pen(scene: &Scene, link_count: usize) -> Pen {
+    const TOTAL_WIDTH: f32 = 240.0;
+    Pen::new(ROAD, (TOTAL_WIDTH / link_count as f32).min(4.2 * scene.dot_radius()).max(2.0))
+}
+
 /// Roads that cross merge into one band, in which a hairline shows each link. An ejected server has no road.
 pub(super) fn draw(scene: &Scene, layer: &mut Layer, links: &[DrawnLink]) {
-    let width = (240.0 / links.len() as f32).min(4.2 * scene.dot_radius()).max(2.0);
     let roads = links.iter().filter(|link| scene.is_road(link.from, link.to) && link.cut != [true; 2]);
     let (ejected, open): (Vec<_>, Vec<_>) = roads.partition(|link| is_ejected(scene, link));
     let mut bands: Vec<Vec<&DrawnLink>> = Vec::new();
     for link in open {
-        layer.path(&link.path, Pen::new(ROAD, width));
+        layer.path(&link.path, pen(scene, links.len()));
         let crossed = bands.extract_if(.., |band| band.iter().any(|other| cross(link, other)));
         let merged = crossed.flatten().chain([link]).collect();
         bands.push(merged);

@@ -17,6 +17,9 @@ const MAX_UNNARRATED_WIDTH: f32 = 148.0;
 const STATION_SIZES: [(f32, f32); 6] =
     [(190.0, 74.0), (150.0, 66.0), (120.0, 62.0), (120.0, 44.0), (96.0, 44.0), (72.0, 40.0)];
 const PLAIN_WIDTH: f32 = 110.0;
+/// Such a body takes at most this share of the width, and leaves this many pixels of its links.
+const MAX_STATION_SHARE: f32 = 0.32;
+const MIN_STATION_LINK: f32 = 32.0;
 /// The widest phone, and the widest other card on a canvas with phones.
 const MAX_PHONE_WIDTH: f32 = 172.0;
 const MAX_BOX_BESIDE_PHONES: f32 = 140.0;
@@ -129,7 +132,7 @@ impl Layout {
         let mut names = self.name_widths.clone();
         names.retain(|group, _| !self.bodies.contains_key(group));
         for share in [link_share.min(1.0), link_share.min(STATION_LINK_SHARE)] {
-            for (width, height) in STATION_SIZES {
+            for (width, height) in STATION_SIZES.into_iter().filter(|(width, _)| *width <= MAX_STATION_SHARE * room.x) {
                 for (&group, name) in names.iter() {
                     let form = self.station_form(world, group);
                     let width = if form == Form::Plain { width.min(PLAIN_WIDTH.max(name.whole + 12.0)) } else { width };
@@ -208,7 +211,14 @@ impl Layout {
                     // Many peers also talk across the middle, where there is more room.
                     let share =
                         if own.template == other.template && shapes.len() > 4 && link_share <= 1.0 { 0.4 } else { 1.0 };
-                    let needed = share * if dx > dy { link(room.x) } else { link(room.y) * 0.8 };
+                    let mut needed = share * if dx > dy { link(room.x) } else { link(room.y) * 0.8 };
+                    if [own, other]
+                        .iter()
+                        .filter_map(|shape| self.body(shape.template?))
+                        .any(|body| body.form.is_station())
+                    {
+                        needed = needed.max(MIN_STATION_LINK);
+                    }
                     apart.x.max(apart.y) >= NEIGHBOR_GAP && (!is_linked || visible >= needed)
                 })
         })

@@ -21,7 +21,7 @@ pub(in crate::scene) struct Footprint {
     /// The width of the name at a font size of 1, or 0 if the name is not shown.
     pub name_width: f32,
     pub has_status: bool,
-    /// Its group, unless the place is vacant.
+    /// The group whose body it has.
     pub template: Option<u32>,
     /// Whether it has a link within its group.
     pub has_peers: bool,
@@ -84,9 +84,15 @@ impl Layout {
         for (template, label) in labels {
             self.name_widths.or_default(template).include(&label);
         }
-        for (id, _) in self.focus.vacancies() {
+        for (id, group) in self.focus.vacancies() {
+            // What a removed node held is gone, so it needs no room for that.
+            let template = (!self.card_groups().templates.contains(&group)).then_some(group);
             let name_width = text_width(world.name(id), 1.0);
-            footprints.extend(self.position(id).map(|at| Footprint { name_width, ..Footprint::nameless(at) }));
+            footprints.extend(self.position(id).map(|at| Footprint {
+                name_width,
+                template,
+                ..Footprint::nameless(at)
+            }));
         }
         // Dragging one node onto another must not shrink them all.
         let min_distance = if plan.at.is_empty() && plan.positions.is_empty() { 0.0 } else { MIN_DISTANCE };

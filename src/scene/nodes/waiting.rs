@@ -72,7 +72,7 @@ fn draw_row(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList, node
     let rows = [body.max.y + radius + 6.0, body.min.y - radius - 6.0];
     let y = rows.into_iter().find(|y| placer.is_free(bounds(*y)[0], bounds(*y)[1])).unwrap_or(body.max.y);
     // It touches a box, so that it cannot be taken for the next one's.
-    let y = if sprite.card.is_some() { y.clamp(body.min.y - 0.7 * radius, body.max.y + 0.7 * radius) } else { y };
+    let y = if sprite.card.is_some() { y.clamp(body.min.y - radius, body.max.y + radius) } else { y };
     let [min, max] = bounds(y);
     placer.reserve(min, max);
     let timers = node.timers();

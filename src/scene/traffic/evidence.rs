@@ -94,15 +94,17 @@ fn draw_removed(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: N
         |sprite: &&Sprite| scene.shapes().all(|(_, _, other)| !scene.body(other).overlaps(&scene.body(sprite)));
     let Some(sprite) = scene.sprite(id).filter(is_free) else { return false };
     let (radius, BoundingBox { min, max }) = (scene.radius(sprite), scene.body(sprite));
-    layer.circle(
-        sprite.at,
-        radius,
-        Some(ColorRole::DownFill),
-        Some(Pen::new(ColorRole::Muted, 1.25).dash(Dash::Dashed)),
-    );
-    layer.cross(sprite.at, radius * 0.35, Pen::new(ColorRole::Muted, 1.5));
-    placer.reserve(min, max);
+    let pen = Pen::new(ColorRole::Muted, 1.25).dash(Dash::Dashed);
     let name = Text::label(sprite.at, scene.world.name(id), ColorRole::Muted);
+    placer.reserve(min, max);
+    if let Some(half) = sprite.card {
+        crate::scene::nodes::glyph::draw_card(layer, sprite, half, 0.0, Some(ColorRole::DownFill), pen);
+        layer.cross(sprite.at.offset(0.0, 1.0, 8.0), 0.25 * half.y, Pen::new(ColorRole::Muted, 1.5));
+        layer.texts.push(Text { at: Point::new(sprite.at.x, min.y + 16.0), weight: 600, halo: false, ..name });
+        return true;
+    }
+    layer.circle(sprite.at, radius, Some(ColorRole::DownFill), Some(pen));
+    layer.cross(sprite.at, radius * 0.35, Pen::new(ColorRole::Muted, 1.5));
     let below = Text { at: sprite.at.offset(0.0, radius + 14.0, 1.0), ..name.clone() };
     let _ = placer.place(layer, below) || placer.place_near(layer, radius + 2.0, &name);
     true

@@ -24,6 +24,8 @@ const GAP: f32 = 11.0;
 /// What is added to that to pass a card, and how far a label may reach into its padding.
 const DETOUR: f32 = 24.0;
 const CARD_PADDING: f32 = 5.0;
+/// The side and the detour of each place that a label can have.
+const PLACES: [(f32, f32); 4] = [(1.0, 0.0), (-1.0, 0.0), (1.0, DETOUR), (-1.0, DETOUR)];
 /// The highest speed of a label, in pixels per second.
 const MAX_SPEED: f32 = 1_200.0;
 /// The paths of two labels are compared at this many times, and may overlap at that many.
@@ -135,10 +137,12 @@ fn carriers<'a>(scene: &Scene<'a>, list: &DisplayList) -> Vec<Carrier<'a>> {
     flights.filter_map(carrier).collect()
 }
 
-pub(in crate::scene) fn draw(scene: &Scene, list: &mut DisplayList) {
+pub(in crate::scene) fn draw(scene: &Scene, placer: &mut crate::scene::TextPlacer, list: &mut DisplayList) {
+    // In a still picture, a label must cover nothing.
+    let is_still = scene.view.paused && !scene.narration.is_narrated;
     let carriers = carriers(scene, list);
     let carrier_of = |tag: &Tag| carriers.iter().find(|carrier| carrier.record == tag.record);
-    list.tags.retain(|tag| carrier_of(tag).is_some_and(|carrier| carrier.text == tag.text));
+    list.tags.retain(|tag| !is_still && carrier_of(tag).is_some_and(|carrier| carrier.text == tag.text));
     for carrier in &carriers {
         let is_readable = scene.view.paused
             || carrier.seconds_left >= reading_seconds(&carrier.text)
@@ -163,6 +167,14 @@ pub(in crate::scene) fn draw(scene: &Scene, list: &mut DisplayList) {
             colors: colors(scene, carrier.ends, carrier.message),
             is_hollow: is_reply(carrier.message),
         };
+        if is_still {
+            let mut boxes = PLACES.map(on_side).into_iter().map(|tag| (carrier.bounds(&tag, 0.0, scene), tag));
+            if let Some((BoundingBox { min, max }, tag)) = boxes.find(|(own, _)| placer.is_free(own.min, own.max)) {
+                placer.reserve(min, max);
+                list.tags.push(tag);
+            }
+            continue;
+        }
         // How often the label would overlap another, a card, and a node or a name.
         let overlaps = |tag: &Tag| {
             let [mut labels, mut cards, mut others] = [0; 3];
@@ -176,11 +188,7 @@ pub(in crate::scene) fn draw(scene: &Scene, list: &mut DisplayList) {
             }
             (labels, cards, tag.detour > 0.0, others)
         };
-        let best = [(1.0, 0.0), (-1.0, 0.0), (1.0, DETOUR), (-1.0, DETOUR)]
-            .map(on_side)
-            .into_iter()
-            .map(|tag| (overlaps(&tag), tag))
-            .min_by_key(|(cost, _)| *cost);
+        let best = PLACES.map(on_side).into_iter().map(|tag| (overlaps(&tag), tag)).min_by_key(|(cost, _)| *cost);
         let allowed = if copies == 0 { MAX_OVERLAPS } else { 0 };
         // A story cannot do without its labels, even where they have no room.
         if let Some(((labels, cards, ..), tag)) = best

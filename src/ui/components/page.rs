@@ -6,8 +6,8 @@ use yew::prelude::*;
 use crate::player::{Action, Player};
 use crate::ui::browser::dom;
 use crate::ui::hooks::{
-    use_document_theme, use_document_title, use_focus_recovery, use_language, use_layout, use_selector,
-    use_session_handle, use_shortcuts, use_stage,
+    use_document_theme, use_document_title, use_focus_recovery, use_language, use_layout, use_media_query,
+    use_selector, use_session_handle, use_shortcuts, use_stage,
 };
 
 use super::code::CodeWorkspace;
@@ -24,6 +24,9 @@ use super::stage::Stage;
 use super::state_view::StateView;
 use super::timeline::Timeline;
 use super::widgets::Button;
+
+/// The screens that have room for only one panel beside the stage. style.css has the same limit.
+const ONE_PANEL: &str = "(max-width: 1100px)";
 
 /// What the left panel holds.
 #[derive(Clone, Copy, PartialEq)]
@@ -87,6 +90,17 @@ fn PageLayout() -> Html {
         }
     });
     use_document_theme();
+    // Where the drawer takes the place of the left panel, opening a panel closes it.
+    let is_cramped = use_media_query(ONE_PANEL);
+    let previous_panel = use_mut_ref(|| panel);
+    use_effect_with(panel, {
+        let session = session.clone();
+        move |panel| {
+            if previous_panel.replace(*panel) != *panel && panel.is_some() && is_cramped {
+                session.dispatch(Action::Tools(false));
+            }
+        }
+    });
 
     let class = classes!(
         "page",

@@ -14,7 +14,7 @@ use super::widgets::Button;
 pub struct StateViewProps {
     #[prop_or_default]
     pub class: Classes,
-    /// Shows all panels, because the open step has a state view with its own.
+    /// Shows the panels that the open step leaves out of its own state view.
     #[prop_or_default]
     pub is_beside_step: bool,
 }
@@ -25,7 +25,7 @@ pub fn StateView(StateViewProps { class, is_beside_step }: &StateViewProps) -> H
     let lang = use_language();
     let session = use_session();
     let player = session.player();
-    let panels = if *is_beside_step { player.visible_panels() } else { player.state_view() };
+    let panels = if *is_beside_step { player.other_panels() } else { player.state_view() };
     if panels.is_empty() {
         return Html::default();
     }

@@ -55,8 +55,8 @@ fn workers_keep_up_while_one_of_three_brokers_is_dead() {
         "flowchart LR; users((Users)) --> api[API x2] --> broker[[RabbitMQ x3]] --> resize[Image worker x4]";
     let result = run_with_stdin(&["impact", "-"], flowchart);
     let row = |name| result.success().lines().find(|line| line.trim_start().starts_with(name)).unwrap();
-    assert!(!row("only rabbitmq-1").contains("pile up"), "{}", result.stdout);
-    assert!(row("image-worker").contains("pile up"), "{}", result.stdout);
+    assert!(!row("only RabbitMQ-1").contains("pile up"), "{}", result.stdout);
+    assert!(row("Image worker").contains("pile up"), "{}", result.stdout);
 }
 
 #[test]

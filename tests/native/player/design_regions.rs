@@ -93,6 +93,6 @@ fn the_users_of_a_lost_region_survive_and_their_errors_count() {
 fn many_replicas_are_drawn_as_one_stack() {
     let mut player = web_service();
     assert_ne!(position(&player, "api-1"), position(&player, "api-2"));
-    edit(&mut player, EditCommand::Write("groups[2].count".into(), "12".into()));
-    assert_eq!(position(&player, "api-1"), position(&player, "api-12"));
+    edit(&mut player, EditCommand::Write("groups[2].count".into(), "13".into()));
+    assert_eq!(position(&player, "api-1"), position(&player, "api-13"));
 }

@@ -42,7 +42,7 @@ fn drawing_a_subset_of_nodes_does_not_change_the_run() {
     let mut list = DisplayList::default();
     partial.draw(&mut list);
     let captions: Vec<_> = list.ground.texts.iter().map(|text| &*text.text).collect();
-    assert!(captions.contains(&"CLIENTS") && !captions.contains(&"SENDERS"), "{captions:?}");
+    assert!(captions.contains(&"gateway-1") && !captions.contains(&"sender-1"), "{captions:?}");
     // Only messages between the drawn nodes are shown in flight.
     let world = &partial.timeline().run().world;
     for dot in &list.dots {

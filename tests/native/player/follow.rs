@@ -120,6 +120,6 @@ fn a_link_carries_the_request() {
 fn a_violation_leads_to_a_request() {
     let mut player = super::exports::player_with_violation();
     player.dispatch(Action::Story(StoryAction::FollowViolation(0)));
-    assert_has(&finish(&mut player), &["“message accepted” goes from gateway-1 to client-4"]);
+    assert_has(&finish(&mut player), &["“acknowledged” goes from gateway-1 to client-4"]);
     assert_eq!(player.timeline().now().0, 1_940_786, "it is the message that was acknowledged and then lost");
 }

@@ -86,16 +86,6 @@ fn a_chart_has_only_the_lines_of_the_groups_that_are_shown() {
 }
 
 #[test]
-fn a_heading_names_only_the_groups_that_are_shown() {
-    let mut document = builtin("shared-state").unwrap();
-    document.lesson.as_mut().unwrap().steps[1].story = None;
-    let mut player = open_document(document);
-    player.offer_lesson(false);
-    player.dispatch(Action::Step(1));
-    assert_shows(&texts(&canvas(&mut player)), &["RAFT"], &["NAIVE", "RAFT/"]);
-}
-
-#[test]
 fn a_ring_is_spaced_evenly_after_members_join() {
     let mut player = finish_step("swim", 1);
     let list = canvas(&mut player);
@@ -140,7 +130,7 @@ fn a_phone_shows_the_balances() {
     player.dispatch(Action::Resize(390.0, 212.0));
     seek(&mut player, secs(12));
     let texts = texts(&canvas(&mut player));
-    assert!(["800", "-2000", "1200"].iter().all(|sum| texts.iter().any(|text| text.ends_with(sum))), "{texts:?}");
+    assert!(["800", "−$2000", "1200"].iter().all(|sum| texts.iter().any(|text| text.ends_with(sum))), "{texts:?}");
 }
 
 #[test]

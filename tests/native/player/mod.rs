@@ -16,6 +16,7 @@ mod leaving_a_lesson;
 mod lesson_pictures;
 mod linked_views;
 mod menus;
+mod one_picture;
 mod play;
 mod playback;
 mod readable_text;

@@ -379,7 +379,7 @@ fn the_command_line_runs_and_draws_a_playground_as_the_page_does() {
         faultline(&["run", link, "--json"]).json()["digest"],
         format!("{:016x}", player.timeline().run().digest())
     );
-    assert!(faultline(&["svg", link]).stdout.contains("Each request’s time"));
+    assert!(faultline(&["svg", link]).stdout.contains("Client latency"));
 }
 
 #[test]

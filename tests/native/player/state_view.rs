@@ -48,7 +48,7 @@ fn texts(list: &DisplayList) -> Vec<&Text> {
     [&list.ground, &list.live, &list.over].into_iter().flat_map(|layer| &layer.texts).collect()
 }
 
-fn label_problems(list: &DisplayList, (width, height): (f32, f32)) -> Vec<String> {
+pub(super) fn label_problems(list: &DisplayList, (width, height): (f32, f32)) -> Vec<String> {
     let (texts, mut problems) = (texts(list), Vec::new());
     for (index, text) in texts.iter().enumerate() {
         let (low, high) = text.extent();

@@ -121,7 +121,8 @@ impl Viewport {
             return Some(center.offset(0.0, -1.0, self.screen_radius(node) + 4.0));
         };
         if self.layout.shows_subject(node.template) {
-            return Some(center.offset(0.0, 1.0, half.y - 12.0));
+            // A low card has no line for its status.
+            return Some(center.offset(0.0, 1.0, if half.y < 40.0 { half.y } else { half.y - 12.0 }));
         }
         Some(crate::scene::station_center(center, half))
     }

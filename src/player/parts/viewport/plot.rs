@@ -14,7 +14,7 @@ const MAX_MARKED_ACTIONS: usize = 12;
 
 /// Returns the height of the plot on a canvas of this height, or 0 if the nodes need all of it.
 pub(super) fn height(canvas: f32) -> f32 {
-    if canvas < 320.0 { 0.0 } else { (0.25 * canvas).clamp(96.0, 160.0) }
+    if canvas < 320.0 { 0.0 } else { (0.27 * canvas).clamp(96.0, 170.0) }
 }
 
 fn sample(answers: &Durations, window: usize) -> Vec<Micros> {

@@ -34,10 +34,11 @@ pub fn Drawer() -> Html {
     let list = use_node_ref();
     let show = layout.dispatcher().to_callback().reform(LayoutAction::ShowTab);
 
-    // A message has no actions on the canvas, and a comparison has no results there.
+    // A message and a comparison have their details only here. The editor has its own settings.
     let wanted = use_selector(|player| match player.view().selected {
         Some(Target::Flight(_)) => Some(Tab::Inspect),
-        _ => player.pinned().map(|_| Tab::Experiment),
+        _ if player.pinned().is_some() => Some(Tab::Experiment),
+        _ => player.editor().map(|_| Tab::Inspect),
     });
     use_effect_with(wanted, {
         let show = show.clone();

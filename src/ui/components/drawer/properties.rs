@@ -9,8 +9,6 @@ use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_copy, use_language, use_session, use_session_handle};
 use crate::ui::services::address;
 
-use super::assumptions::Assumptions;
-
 #[component]
 pub fn PropertyList() -> Html {
     let lang = use_language();
@@ -19,7 +17,6 @@ pub fn PropertyList() -> Html {
     html! {
         <div class="promises">
             <h2>{ lang.text("Properties") }</h2>
-            <Assumptions />
             <ul>for props in properties { <Property ..props /> }</ul>
         </div>
     }

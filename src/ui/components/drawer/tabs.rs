@@ -13,6 +13,7 @@ use crate::ui::hooks::{
 use crate::views::ViewKind;
 
 use super::Chart;
+use super::assumptions::Assumptions;
 use super::inspector::Inspector;
 use super::properties::PropertyList;
 use super::recent_log::RecentLog;
@@ -25,6 +26,7 @@ pub fn Inspect() -> Html {
 
     html! {
         <>
+            <Assumptions />
             <Inspector />
             <StateView is_beside_step={is_guided} />
             if let Some(is_shown) = shows_hidden {

@@ -162,7 +162,9 @@ fn each_action_changes_the_picture() {
     fn next_picture(player: &mut Player) -> String {
         watch(player, 1);
         let mut list = DisplayList::default();
+        player.dispatch(Action::Play);
         player.draw(&mut list);
+        player.dispatch(Action::Pause);
         let dots = Vec::from_iter(list.dots.iter().map(|dot| (dot.x, dot.y, dot.ink)));
         format!("{dots:?} {:?} {:?}", player.state_view(), strip(player))
     }

@@ -102,7 +102,7 @@ fn an_architecture_is_offered_remedies_that_were_tested() {
     wait(&mut player, Micros::secs(10));
     player.dispatch(kill("db-1"));
     settle(&mut player);
-    try_remedy(&mut player, "Twice the replicas of db");
+    try_remedy(&mut player, "Twice the replicas of DB");
     assert!(text(&player).contains("“db: replicas 1 → 2”. The change helps"), "{}", text(&player));
     assert_eq!(text(&shared(&player)), text(&player));
 }
