@@ -278,7 +278,7 @@ fn every_group_gets_every_record_and_a_rebalance_replaces_a_dead_worker() {
     assert!(records > 50 && (2 * records..=2 * records + 2).contains(&count(&run, "wait in the queue")));
     assert!(run.metrics.total("queue length, in messages").unwrap().max > 5);
     assert_eq!(captions(&run, "bus"), ["lag 0"]);
-    assert!(panel_note(&run, "topic-lag").ends_with("bus"));
+    assert!(panel_note(&run, "topic-lag").ends_with("Bus"));
 }
 
 #[test]

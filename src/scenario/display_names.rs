@@ -75,6 +75,8 @@ impl Document {
         };
         match self.display_name_of(group) {
             Some(DisplayName { name, is_single: true, .. }) => name,
+            // In an architecture, a label names the whole component.
+            Some(DisplayName { name, .. }) if self.is_design() => name,
             Some(DisplayName { name, .. }) => tr!("the {name} group"),
             None => group.name.clone(),
         }

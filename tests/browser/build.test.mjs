@@ -163,7 +163,7 @@ test("a lesson of one's own is taught as it was written, and mistakes lose nothi
   await build.editor.getByRole("button", { name: "Undo edit" }).click();
   await build.sound();
   await page.locator("#close-editor").click();
-  await page.getByRole("button", { name: "Start the lesson" }).click();
+  await useTool(page, "settings", "#start-lesson");
   await page.getByRole("button", { name: /^Kill/ }).first().click();
   await hurried(page, () => page.getByRole("button", { name: /^Next: Two at once/ }).click({ timeout: 60_000 }));
   await page.getByRole("heading", { name: "Two at once" }).waitFor();

@@ -111,8 +111,9 @@ test("components are placed, connected, renamed and moved on the canvas, and und
   await undo();
 
   const before = await place(page, "orders-db-1");
-  await drag(page, before, { x: before.x - 40, y: before.y + 90 });
-  assert.ok((await place(page, "orders-db-1")).y > before.y + 80);
+  await drag(page, before, { x: (await place(page, "clients-1")).x, y: before.y + 110 });
+  const [above, moved] = [await place(page, "clients-1"), await place(page, "orders-db-1")];
+  assert.ok(moved.x === above.x && moved.y > above.y + 80, "it has joined the clients' tier");
   await undo();
   assert.ok(Math.abs((await place(page, "orders-db-1")).y - before.y) < 2);
   await undo();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openTools } from "./frame.mjs";
+import { useTool } from "./frame.mjs";
 import { sampledInDevelopment } from "./dist.mjs";
 import { setUp, wrong } from "./harness.mjs";
 import { click, component, componentIs, place, settled, sticksOut } from "./gestures.mjs";
@@ -149,7 +149,7 @@ test("a definition opens when it is pointed at, but not under a resting pointer"
 test("a notice stays in place until it has faded, and then takes no room", async (t) => {
   const page = await open(t, "");
   await killAndSkip(page);
-  await openTools(page);
+  await button(page, "Play mode").click();
   await button(page, "Share").click();
   const reader = await open(t, new URL(await page.locator("#link-moment").inputValue()).hash);
   const [start, fading, end] = await reader.locator(".notices .message.good").evaluate((notice) =>
@@ -191,7 +191,7 @@ test("a shared moment does not open a lesson step about something else", async (
   const page = await open(t, "#1~raft.kill~server-1~2s.at~3s.end");
   await componentIs(page, "server-1", "crashed");
   assert.equal(await page.locator(".step").count(), 0);
-  await button(page, "Start the lesson").waitFor();
+  await button(page, "Lesson").waitFor();
 });
 
 test("the tour's first figure works with its first click", async (t) => {
@@ -215,7 +215,7 @@ for (const width of sampled([390, 820, 1280], 3)) {
   test(`a long notice is wide enough to read, and the nodes stay clear of it: ${width} px`, async (t) => {
     const page = await open(t, "#1~chat.r~1.e~4.kill~sender-1~1s.at~2s.d~0123456789abcdef.end", { width, height: 720 });
     await page.locator(".message.warn").first().waitFor();
-    await page.getByRole("button", { name: "Cut" }).click();
+    await useTool(page, "experiment", ":text('Draw a partition')");
     await settled(page);
     const box = await page.locator(".message:not(.unseen) > span").boundingBox();
     assert(box.width > 180 && box.height < 120, JSON.stringify(box));

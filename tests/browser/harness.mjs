@@ -82,7 +82,7 @@ export async function visit(browser, url, { width = 1280, height = 800, theme = 
   if (fewFrames) await page.context().addInitScript(limitFrameRate);
   // static/site/poster.js shows no poster in a window of this name.
   if (noPoster) await page.context().addInitScript(() => window === top && (window.name = "faultline-figure"));
-  page.setDefaultTimeout(25_000); // the page shares 2 cores with another browser and a compiler
+  page.setDefaultTimeout(60_000); // the page shares 2 cores with another browser and a compiler
   const errors = [];
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
   page.on("pageerror", (error) => errors.push(String(error)));

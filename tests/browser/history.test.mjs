@@ -65,7 +65,8 @@ test("Back and Forward switch scenarios and restore the work in each", async (t)
     await componentIs(page, "sender-1", "crashed");
   });
   await t.test("after visiting another page", async () => {
-    await page.locator(".brand").click();
+    await page.locator("#scenario").click();
+    await page.getByRole("link", { name: "All scenarios" }).click();
     await page.waitForURL(/gallery/);
     await page.goBack();
     await componentIs(page, "sender-1", "crashed");
@@ -124,7 +125,7 @@ test("choosing another scenario drops ?src=, and Back returns to the fetched one
   const page = await stage.goto(t, `${host.url}/?src=town.json`);
   await titled(page, "My town · Faultline");
   await openScenario(page, "raft");
-  await page.waitForURL(`${host.url}/#1.raft`);
+  await page.waitForURL(`${host.url}/#1~raft.*`);
   await page.goBack();
   await titled(page, "My town · Faultline");
 });
@@ -157,7 +158,7 @@ test("Back works when the app is opened from a folder", async (t) => {
   const page = await stage.goto(t, pathToFileURL(`${stage.root}/index.html`).href);
   await started(page);
   await openScenario(page, "raft");
-  await page.waitForURL(/#1\.raft$/);
+  await page.waitForURL(/#1~raft\./);
   await page.goBack();
   await showing(page, "chat");
 });

@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
+import { withTools } from "./frame.mjs";
 import { RELEASE_ONLY } from "./dist.mjs";
 import { DIST, serve, setUp, started, visit } from "./harness.mjs";
 import { clock, clockPasses, componentIs, pause, press, standAt } from "./gestures.mjs";
@@ -59,7 +60,7 @@ test("after the first visit it works without a connection", RELEASE_ONLY, async 
 test("a new version is offered, and whoever takes it stands where they stood", RELEASE_ONLY, async (t) => {
   const pages = {};
   const { page, url } = await elsewhere(t, pages);
-  await page.goto(url);
+  await page.goto(withTools(url));
   await started(page);
   await kept(page);
 

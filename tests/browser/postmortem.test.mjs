@@ -68,7 +68,7 @@ test("paste, break, fix and a before-and-after report take at most 12 actions", 
   const opened = await stage.open(t, /(#1z~[^"<]+)"[^>]*>Open the comparison/.exec(report)[1], { firstVisit: true });
   await computed(bar(opened, "slow stripe ×10, 5–25 s"));
   await computed(opened.locator(".comparison tr.better", { hasText: "Goodput" }));
-  await opened.getByRole("button", { name: "Edit this design" }).click();
+  await opened.getByRole("button", { name: "Edit", exact: true }).click();
   await opened.locator(".tiles").waitFor();
   assert.equal(await opened.locator(".pinned-run, .fault-bar").count(), 2);
 });

@@ -44,7 +44,7 @@ test("the trace opens by key and by button, and a click on a row tells what the 
   assert.notEqual(await picture(page), before, "the stage shows its way");
   assert.notEqual(await drawn(page, "trace"), stood, "and its row stands out");
   await screenshot(page, "views-trace");
-  await page.locator("#view-trace").click();
+  await useTool(page, "events", "#view-trace");
   await view(page, "Trace").waitFor({ state: "detached" });
 });
 
@@ -106,7 +106,7 @@ test("anything that is measured can be plotted, and no more than six at once", a
   await view(page, "Charts").getByRole("button", { name: "2 min" }).click();
   for (const width of [800, 1024, 1440]) {
     await page.setViewportSize({ width, height: 800 });
-    await page.waitForFunction((width) => document.querySelector(".dock").clientWidth === width, width);
+    await page.waitForFunction((width) => document.querySelector(".page").clientWidth === width, width);
     assert.deepEqual(await sticksOut(page), [], `what leaves the window at ${width} pixels`);
   }
   await screenshot(page, "views-charts-many");

@@ -36,7 +36,7 @@ test("the diagram opens by key and by button, and a click on a message tells wha
   await page.mouse.move(5, 5);
   assert.notEqual(await picture(page), before, "the stage shows its way");
   await screenshot(page, "views-diagram");
-  await page.locator("#view-space-time").click();
+  await useTool(page, "events", "#view-space-time");
   await diagram(page).waitFor({ state: "detached" });
 });
 

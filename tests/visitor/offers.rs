@@ -102,10 +102,6 @@ impl Offers {
     }
 }
 
-fn has_tools(player: &Player) -> bool {
-    !player.is_guided() && !player.is_in_play() && player.editor().is_none()
-}
-
 /// Returns the first and the last node of each visible group, and the last link of each, with their names.
 pub fn targets(player: &Player) -> Vec<(String, Target)> {
     let world = &player.timeline().run().world;
@@ -170,7 +166,7 @@ fn is_addition_or_removal(action: &Action) -> bool {
 }
 
 fn offer_parts(player: &Player, offers: &mut Offers) {
-    if has_tools(player) {
+    if player.has_tools() {
         let entries = palette(player.timeline().document()).into_iter().map(|(entry, _)| entry);
         offers.add_menu("palette", entries.take(player.timeline().document().groups.len() + 1).collect());
     }
@@ -193,7 +189,7 @@ fn offer_settings(player: &Player, offers: &mut Offers) {
     if player.is_guided() {
         return offers.add_parameters(guide_parameters(player));
     }
-    if has_tools(player) {
+    if player.has_tools() {
         return offers.add_parameters(parameters(player));
     }
     for (name, target) in
@@ -231,7 +227,7 @@ fn offer_undo(player: &Player, offers: &mut Offers) {
     for (label, action) in player.notices().iter().filter_map(|notice| notice.leads.clone()) {
         offers.add(label, action);
     }
-    if has_tools(player) {
+    if player.has_tools() {
         for (index, row) in branch_rows(player).into_iter().enumerate() {
             offers.add(format!("Branch {index}"), Action::Visit(row.id));
         }
@@ -245,7 +241,7 @@ fn offer_seeks(player: &Player, offers: &mut Offers) {
     for seconds in [1, 3, 6] {
         offers.add(format!("{seconds} s ahead"), Action::Seek(Time(now + seconds * 1_000_000)));
     }
-    if has_tools(player) {
+    if player.has_tools() {
         offers.add("Next event", Action::StepOn);
         offers.add("Previous event", Action::StepBack);
         offers.add("Previous marker", Action::Jump(false));
@@ -257,9 +253,8 @@ fn offer_modes(player: &Player, offers: &mut Offers) {
     if player.editor().is_some() {
         return offers.add_effect("Play", Effect::Dispatch(vec![edit(EditCommand::Leave), Action::Select(None), play]));
     }
-    if player.is_in_play() {
-        offers.add("Tools", Action::Guide(GuideAction::Leave));
-    } else {
+    offers.add("Tools", Action::Tools(!player.has_tools()));
+    if !player.is_in_play() {
         offers.add("Play", play);
     }
     if player.is_guided() {
@@ -269,7 +264,7 @@ fn offer_modes(player: &Player, offers: &mut Offers) {
     if has_lesson {
         offers.add("Lesson", Action::Guide(GuideAction::Focus(true)));
     }
-    if !has_lesson || has_tools(player) {
+    if !has_lesson || player.has_tools() {
         let copy = EditCommand::Start(Start::Copy(player.timeline().grown_document()));
         offers.add_effect("Edit", Effect::Dispatch(vec![edit(EditCommand::Begin), edit(copy)]));
     }
@@ -303,7 +298,7 @@ fn offer_comparison(player: &Player, offers: &mut Offers) {
     if player.pinned().is_some() {
         offers.add("End the comparison", Action::Compare(CompareAction::Unpin));
     } else if !player.is_guided() {
-        let clicks = vec![Action::Guide(GuideAction::Leave), Action::Compare(CompareAction::Pin)];
+        let clicks = vec![Action::Tools(true), Action::Compare(CompareAction::Pin)];
         offers.add_effect("Compare", Effect::Dispatch(clicks));
     }
 }
@@ -313,7 +308,7 @@ fn offer_views(player: &Player, offers: &mut Offers) {
     for (name, target) in targets(player) {
         offers.add(name, Action::Select(Some(target)));
     }
-    if has_tools(player) {
+    if player.has_tools() {
         for view in [ViewKind::SpaceTime, ViewKind::Trace, ViewKind::Charts] {
             offers.add(view.name(), Action::Look(ViewAction::Open(view)));
         }

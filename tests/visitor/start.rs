@@ -63,7 +63,7 @@ impl Start {
 
 fn open_link(link: &str) -> Player {
     let mut player = Player::from_link(link, false).unwrap();
-    player.offer_lesson(false);
+    player.open_in_app();
     player.dispatch(Action::Resize(1280.0, 560.0));
     player
 }

@@ -217,6 +217,7 @@ fn assert_calm(player: &mut Player, button: Point, (width, height): (f32, f32)) 
 #[test]
 fn dense_traffic_is_a_stated_sample() {
     let mut player = broken_systems().pop().unwrap();
+    player.dispatch(Action::Play);
     let list = draw(&mut player);
     assert!(list.live.texts.iter().any(|text| text.text == "1 moving dot = 2 requests"));
 }

@@ -308,7 +308,9 @@ impl<'a> Station<'a> {
         mut at: Point,
     ) {
         // A message that is drawn slower than it was has not reached the end of its link yet.
+        // In an overflowing queue, its way would cross the number of the rest.
         if scene.narration.is_exact
+            && self.node.queue_len() <= self.slots
             && let Some(path) = scene.path(message.from, self.node.id)
         {
             at = scene.in_lane(&path, 1.0).mix(at, scene.glide(message.arrived));
@@ -362,17 +364,12 @@ impl<'a> Station<'a> {
                 Text::label(corner.offset(3.0, radius + 4.2, 1.0), format!("+{}", waiting - shown), ColorRole::Paper);
             list.live.texts.push(Text { weight: 600, anchor: Anchor::Start, halo: false, ..label });
         }
+        let last_place = if shown < waiting { shown } else { self.slots } as f32 - 1.0;
         let moves_up = scene.narration.is_exact && self.node.machine.discipline == Discipline::Fifo;
         for (place, (message, request)) in self.node.traced_inbox().take(shown).enumerate() {
             let moves = self.departures().filter(|at| moves_up && *at > message.arrived);
             let behind: f32 = moves.map(|at| 1.0 - scene.glide(at)).sum();
-            self.draw_message(
-                scene,
-                list,
-                &message,
-                request,
-                self.slot((place as f32 + behind).min(self.slots as f32 - 1.0)),
-            );
+            self.draw_message(scene, list, &message, request, self.slot((place as f32 + behind).min(last_place)));
         }
         // Stored jobs are state, and no messages.
         for place in queued..shown {

@@ -22,6 +22,7 @@ pub fn Header() -> Html {
     let document = use_document();
     let is_front_page = use_selector(memory::is_front_page);
     let has_tools = use_selector(Player::has_tools);
+    let is_modified = use_selector(Player::is_modified);
     let latest = use_memo(is_front_page, |_| memory::latest());
 
     let is_edited_copy =
@@ -33,14 +34,13 @@ pub fn Header() -> Html {
             if session.player().timeline().document().name == GROW_SCENARIO {
                 return open_editor(&session);
             }
-            match memory::grown_system() {
-                Some(grown) => memory::resume(&session, grown),
-                None => session.dispatch(Action::Open(GROW_SCENARIO.to_owned())),
-            }
+            // On a phone, the drawer would hide the goal.
+            session.dispatch(Action::Tools(false));
+            memory::open(&session, GROW_SCENARIO);
         }
     };
     let resume = match (*latest).clone() {
-        Some((title, snapshot)) if is_front_page => {
+        Some((title, snapshot)) if is_front_page && !is_modified => {
             let session = session.clone();
             let onclick = move |_| memory::resume(&session, snapshot.clone());
             html! { <Button id="continue" text={tr!("Continue: {title}")} {onclick} /> }

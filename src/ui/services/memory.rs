@@ -24,6 +24,7 @@ const MAX_SIDES: usize = 16;
 struct Side {
     document: Rc<Document>,
     is_lesson: bool,
+    is_modified: bool,
     snapshot: Snapshot,
 }
 
@@ -43,7 +44,12 @@ pub(super) fn remember(player: &Player, snapshot: &Snapshot) {
         LocalStorage::write(LATEST_KEY, &(document.title.clone(), snapshot.clone()));
     }
     if player.is_guided() || player.is_in_play() {
-        let side = Side { document: document.clone(), is_lesson: player.is_guided(), snapshot: snapshot.clone() };
+        let side = Side {
+            document: document.clone(),
+            is_lesson: player.is_guided(),
+            is_modified: player.is_modified(),
+            snapshot: snapshot.clone(),
+        };
         SIDES.with_borrow_mut(|sides| {
             sides.retain(|other| other.is_lesson != side.is_lesson || other.document != side.document);
             sides.insert(0, side);
@@ -69,7 +75,7 @@ pub(super) fn save_own_system(player: &Player, snapshot: &Snapshot) {
     }
 }
 
-pub fn grown_system() -> Option<Snapshot> {
+pub(super) fn grown_system() -> Option<Snapshot> {
     LocalStorage::read(GROWN_KEY)
 }
 
@@ -83,6 +89,22 @@ pub fn other_side(player: &Player) -> Option<Snapshot> {
     let is_other =
         |side: &&Side| side.is_lesson != player.is_guided() && side.document == *player.timeline().document();
     SIDES.with_borrow(|sides| Some(sides.iter().find(is_other)?.snapshot.clone()))
+}
+
+/// Opens a built-in scenario where the user left it, if they had changed its run, and otherwise from its start.
+pub fn open(session: &Session, name: &str) {
+    let mut left = SIDES.with_borrow(|sides| {
+        let side = sides.iter().find(|side| side.document.name == name)?;
+        side.is_modified.then(|| side.snapshot.clone())
+    });
+    if name == GROW_SCENARIO {
+        left = grown_system().or(left);
+    }
+    let is_open = session.player().timeline().document().name == name;
+    match left {
+        Some(snapshot) if !is_open => resume(session, snapshot),
+        _ => session.dispatch(Action::Open(name.to_owned())),
+    }
 }
 
 pub fn resume(session: &Session, snapshot: Snapshot) {

@@ -12,6 +12,34 @@ use crate::timeline::Cursor;
 use super::*;
 
 /// A paused run and its canvas.
+struct Shape {
+    at: Point,
+    half: Point,
+    is_round: bool,
+}
+
+impl Shape {
+    fn corners(&self) -> (Point, Point) {
+        (self.at.offset(self.half.x, self.half.y, -1.0), self.at.offset(self.half.x, self.half.y, 1.0))
+    }
+
+    fn overlaps_box(&self, (min, max): (Point, Point)) -> bool {
+        let nearest = Point::new(self.at.x.clamp(min.x, max.x), self.at.y.clamp(min.y, max.y));
+        if self.is_round {
+            // The radius includes a margin around a client's square.
+            return self.at.distance(nearest) < 0.89 * self.half.x;
+        }
+        (nearest.x - self.at.x).abs() < self.half.x && (nearest.y - self.at.y).abs() < self.half.y
+    }
+
+    fn overlaps(&self, other: &Shape) -> bool {
+        if self.is_round && other.is_round {
+            return self.at.distance(other.at) < self.half.x + other.half.x;
+        }
+        self.overlaps_box(other.corners())
+    }
+}
+
 struct Canvas {
     timeline: Timeline,
     viewport: Viewport,
@@ -64,7 +92,7 @@ impl Canvas {
     fn focus(&mut self, hidden: &[&str], stacked: &[&str]) {
         let templates = |groups: &[&str]| groups.iter().map(|group| self.template(group)).collect::<Vec<_>>();
         let (hidden, stacked) = (templates(hidden), templates(stacked));
-        self.viewport.focus(hidden, stacked);
+        self.viewport.set_focus(crate::scene::Focus { hidden, stacked, ..Default::default() });
         self.draw();
     }
 
@@ -91,12 +119,26 @@ impl Canvas {
     }
 
     fn shows(&self, text: &str) -> bool {
-        self.texts().any(|drawn| drawn.text == text)
+        let texts = &self.list.ground.texts;
+        let is_wrapped =
+            |lines: &[Text]| text.strip_prefix(&lines[0].text).is_some_and(|rest| rest.trim_start() == lines[1].text);
+        self.texts().any(|drawn| drawn.text == text) || texts.windows(2).any(is_wrapped)
     }
 
-    /// Returns the center and radius of each node or stack.
-    fn discs(&self) -> Vec<(Point, f32)> {
-        let disc = |area| if let HitArea::Disc { at, radius } = area { Some((at, radius)) } else { None };
-        self.list.hits.iter().filter_map(|hit| disc(hit.area)).collect()
+    /// Returns each node or stack.
+    fn shapes(&self) -> Vec<Shape> {
+        let mut shapes = Vec::new();
+        for hits in self.list.hits.chunk_by(|a, b| a.target == b.target) {
+            let (crate::scene::Target::Node(id), HitArea::Disc { radius, .. }) = (hits[0].target, hits[0].area) else {
+                continue;
+            };
+            let card = self.viewport.layout.card_half_size(self.world().group_index(id).unwrap());
+            shapes.push(Shape {
+                at: self.at(id),
+                half: card.unwrap_or(Point::new(radius, radius)),
+                is_round: card.is_none(),
+            });
+        }
+        shapes
     }
 }

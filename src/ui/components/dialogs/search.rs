@@ -3,12 +3,12 @@
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-use crate::player::Action;
 use crate::scenario::{SearchIndex, builtins, gallery_order, title};
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Button, Dialog};
 use crate::ui::hooks::{use_language, use_overlay, use_session_handle};
 use crate::ui::scenarios::{self, OnFailure};
+use crate::ui::services::memory;
 
 /// Finds a built-in scenario by topic. Enter opens the best match.
 #[component]
@@ -21,7 +21,7 @@ pub fn SearchDialog() -> Html {
     use_effect_with(is_complete.setter(), |is_complete| {
         let is_complete = is_complete.clone();
         spawn_local(async move {
-            scenarios::download(builtins(), OnFailure::OfferRetry).await;
+            scenarios::download(builtins(), OnFailure::Continue).await;
             is_complete.set(true);
         });
     });
@@ -37,7 +37,7 @@ pub fn SearchDialog() -> Html {
     }
     let open = Callback::from(move |name: &'static str| {
         overlay.close();
-        session.dispatch(Action::Open(name.to_owned()));
+        memory::open(&session, name);
     });
     let onsubmit = {
         let (open, best) = (open.clone(), matches.first().copied());

@@ -11,6 +11,7 @@ mod tabs;
 use yew::prelude::*;
 
 use crate::scene::Target;
+use crate::sim::format_time;
 use crate::ui::browser::dom;
 use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_selector};
 
@@ -49,6 +50,10 @@ pub fn Drawer() -> Html {
         }
     });
 
+    // A lesson holds the picture at its evidence, while the run has gone on to its result.
+    let later_time = use_selector(|player| {
+        (player.shown_timeline().now() < player.timeline().now()).then(|| format_time(player.timeline().now()))
+    });
     let current = layout.tab as usize;
     let onkeydown = {
         let list = list.clone();
@@ -91,6 +96,9 @@ pub fn Drawer() -> Html {
                     Tab::Experiment => html! { <Experiment /> },
                 } }
             </div>
+            if let Some(time) = later_time {
+                <p class="summary">{ tr!("The tools show the run at {time} s, later than the picture.") }</p>
+            }
             <Verdict />
         </aside>
     }

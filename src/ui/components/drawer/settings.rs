@@ -35,6 +35,9 @@ fn ScenarioSettings() -> Html {
     let is_whole = use_selector(|player| player.timeline().playground().is_none() && !player.is_guided());
     let has_smaller_playground =
         document.playground.as_ref().is_some_and(|own| !own.settings.is_empty() || !own.names.is_empty());
+    // The switch in the header leads from a draft to the editor.
+    let has_draft_lesson =
+        use_selector(|player| player.is_draft() && player.is_in_play()) && !document.guided_steps().is_empty();
     let other_size = if is_whole { GuideAction::Playground } else { GuideAction::WholeScenario };
     // Deriving the next seed from this one keeps a sequence of clicks reproducible.
     let next_seed = RngStream::new(seed, RngPurpose::Faults).bits() & 0xffff;
@@ -51,6 +54,7 @@ fn ScenarioSettings() -> Html {
                 if has_smaller_playground {
                     <Button id="whole" text="Whole scenario" pressed={is_whole} onclick={session.callback(Action::Guide(other_size))} />
                 }
+                if has_draft_lesson { <Button id="start-lesson" text="Start the lesson" onclick={session.callback(Action::Step(0))} /> }
                 <Button id="edit" text="Edit" title="Edit this scenario, or build your own" onclick={edit} />
                 <Button
                     id="begin"

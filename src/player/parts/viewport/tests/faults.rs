@@ -64,8 +64,8 @@ fn idle_links_stay_visible_as_nodes_are_added() {
         let mut canvas = Canvas::open(name);
         for _ in 0..added {
             canvas.act(SimAction::Add { what: group.to_owned(), name: None });
-            let visible =
-                line_pens(&canvas.list.ground.items).filter(|pen| pen.ink == ColorRole::Line && pen.alpha >= 24);
+            let visible = line_pens(&canvas.list.ground.items)
+                .filter(|pen| matches!(pen.ink, ColorRole::Line | ColorRole::SeriesFill(_)) && pen.alpha >= 24);
             assert!(visible.count() >= lines(&canvas).len(), "{name}");
         }
     }
@@ -89,6 +89,8 @@ fn a_selected_cut_link_still_looks_cut() {
 #[test]
 fn stacks_and_nodes_without_a_state_color_have_the_color_of_their_kind() {
     let mut canvas = Canvas::open("chat");
+    // The nodes of a ring are round.
+    canvas.viewport.arrange(crate::scene::LayoutKind::Ring, &canvas.timeline.run().world);
     canvas.focus(&[], &["history"]);
     canvas.seek(3_000);
     for name in ["gateway-1", "sender-1", "supervisor-1", "history-1"] {

@@ -66,7 +66,7 @@ fn the_room_of_hidden_and_stacked_groups_does_not_depend_on_their_size() {
 fn the_remaining_nodes_grow_and_return_to_their_places() {
     for_each_layout(|canvas, case| {
         let sender = canvas.node("sender-1");
-        let radius = |canvas: &Canvas| canvas.discs().iter().map(|(_, radius)| *radius).fold(0.0, f32::max);
+        let radius = |canvas: &Canvas| canvas.shapes().iter().map(|shape| shape.half.y).fold(0.0, f32::max);
         let (before, small) = (canvas.at(sender), radius(canvas));
         canvas.focus(&["clients", "balancer", "gateways", "supervisor"], &["history"]);
         // A grid of the whole chat already has nodes of the largest size.
@@ -87,7 +87,7 @@ fn a_stack_is_one_shape_with_merged_links() {
         let history = canvas.members("history");
         assert!(history.iter().all(|id| canvas.at(*id) == canvas.at(history[0])), "{case}");
         let links = canvas.list.hits.iter().filter(|hit| matches!(hit.target, Target::Link(..)));
-        assert_eq!((canvas.discs().len(), links.count()), (4, 4), "{case}");
+        assert_eq!((canvas.shapes().len(), links.count()), (4, 4), "{case}");
         for text in ["×2", "Gateways", "×3", "Storage (Raft)", "sender-1"] {
             assert!(canvas.shows(text), "{case}: {text}");
         }
@@ -158,10 +158,10 @@ fn focus_survives_edits_and_exports_and_combines_with_show_only() {
     let before = canvas.at(sender);
     canvas.viewport.show_only(vec![canvas.template("clients"), canvas.template("senders")]);
     canvas.draw();
-    assert_eq!((canvas.discs().len(), canvas.at(sender)), (2, before));
+    assert_eq!((canvas.shapes().len(), canvas.at(sender)), (2, before));
     canvas.viewport.show_only(vec![canvas.template("clients")]);
     canvas.draw();
-    assert_eq!(canvas.discs().len(), 0);
+    assert_eq!(canvas.shapes().len(), 0);
 }
 
 #[test]

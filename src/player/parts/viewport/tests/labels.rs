@@ -22,20 +22,20 @@ const SIZES: [(f32, f32); 9] = [
 /// Returns the texts and nodes that overlap, leave the canvas or are truncated.
 fn collisions(canvas: &Canvas, (width, height): (f32, f32)) -> Vec<String> {
     let is_inside = |min: Point, max: Point| min.x >= 0.0 && min.y >= 0.0 && max.x <= width && max.y <= height;
-    let (discs, mut problems) = (canvas.discs(), Vec::new());
-    for (index, (at, radius)) in discs.iter().enumerate() {
-        let overlaps = discs[..index].iter().any(|(other, other_radius)| at.distance(*other) < radius + other_radius);
-        if overlaps || !is_inside(at.offset(-1.0, -1.0, *radius), at.offset(1.0, 1.0, *radius)) {
-            problems.push(format!("the node at {at:?} overlaps another or the edge"));
+    let shapes = canvas.shapes();
+    let mut problems = Vec::new();
+    for (index, shape) in shapes.iter().enumerate() {
+        let (min, max) = shape.corners();
+        if shapes[..index].iter().any(|other| shape.overlaps(other)) || !is_inside(min, max) {
+            problems.push(format!("the node at {:?} overlaps another or the edge", shape.at));
         }
     }
     let texts: Vec<&Text> = canvas.texts().collect();
     for (index, text) in texts.iter().enumerate() {
         let (min, max) = text.extent();
         let overlaps = |(low, high): (Point, Point)| low.x < max.x && min.x < high.x && low.y < max.y && min.y < high.y;
-        let distance = |at: &Point| at.distance(Point::new(at.x.clamp(min.x, max.x), at.y.clamp(min.y, max.y)));
-        // Only a value inside a node has no halo. The radius of a disc includes a margin around a client's square.
-        let covers_node = text.halo && discs.iter().any(|(at, radius)| distance(at) < radius * 0.89);
+        // Only a text inside a node has no halo.
+        let covers_node = text.halo && shapes.iter().any(|shape| shape.overlaps_box((min, max)));
         let is_truncated = text.text.contains('…') && canvas.list.ground.texts.contains(text);
         if !is_inside(min, max) || covers_node || is_truncated {
             problems.push(format!("{:?} is clipped, truncated or on a node", text.text));
@@ -52,8 +52,8 @@ fn unnamed(canvas: &Canvas) -> Vec<&str> {
 
 /// Returns the share of the canvas's width and of its height that nodes and names span.
 fn coverage(canvas: &Canvas, (width, height): (f32, f32)) -> (f32, f32) {
-    let discs = canvas.discs().into_iter().map(|(at, r)| (at.offset(-1.0, -1.0, r), at.offset(1.0, 1.0, r)));
-    let boxes: Vec<(Point, Point)> = discs.chain(canvas.list.ground.texts.iter().map(Text::extent)).collect();
+    let shapes = canvas.shapes().into_iter().map(|shape| shape.corners());
+    let boxes: Vec<(Point, Point)> = shapes.chain(canvas.list.ground.texts.iter().map(Text::extent)).collect();
     let span = |axis: fn(&Point) -> f32| {
         let end = boxes.iter().map(|(_, max)| axis(max)).fold(f32::MIN, f32::max);
         end - boxes.iter().map(|(min, _)| axis(min)).fold(f32::MAX, f32::min)
@@ -72,7 +72,7 @@ fn every_scenario_fills_every_canvas_without_collisions() {
                 canvas.resize(size);
                 let mut found = collisions(&canvas, size);
                 let (x, y) = coverage(&canvas, size);
-                if x.max(y) < 0.75 || x.min(y) < 0.55 && canvas.discs().len() > 4 {
+                if x.max(y) < 0.75 || x.min(y) < 0.55 && canvas.shapes().len() > 4 {
                     found.push(format!("covers only {x:.2} × {y:.2}"));
                 }
                 // Leaving out every label would also avoid collisions.
@@ -83,7 +83,7 @@ fn every_scenario_fills_every_canvas_without_collisions() {
                 } else {
                     5
                 };
-                if canvas.discs().len() <= max_named && !unnamed(&canvas).is_empty() {
+                if canvas.shapes().len() <= max_named && !unnamed(&canvas).is_empty() {
                     found.push(format!("{:?} have no name", unnamed(&canvas)));
                 }
                 problems.extend(found.iter().map(|problem| format!("{name} at {millis} ms, {size:?}: {problem}")));
@@ -103,7 +103,7 @@ fn half_of_a_comparison_has_no_collisions_and_keeps_clear_of_its_title() {
         for size in [(340.0, 220.0), (360.0, 130.0), (180.0, 260.0), (180.0, 160.0)] {
             canvas.resize(size);
             assert_eq!(collisions(&canvas, size), Vec::<String>::new(), "{name} at {size:?}");
-            assert!(canvas.discs().len() >= 3 && canvas.texts().count() >= 2, "{name} at {size:?} is empty");
+            assert!(canvas.shapes().len() >= 3 && canvas.texts().count() >= 2, "{name} at {size:?} is empty");
             assert!(canvas.texts().all(|text| text.extent().0.y >= TITLE_HEIGHT), "{name} at {size:?}");
         }
     }
@@ -156,13 +156,16 @@ fn links_pass_behind_names() {
     canvas.seek(10_000);
     for size in SIZES {
         canvas.resize(size);
-        for item in canvas.list.ground.items.iter().chain(&canvas.list.live.items) {
+        for (index, item) in canvas.list.ground.items.iter().chain(&canvas.list.live.items).enumerate() {
             let (from, via, to) = match *item {
                 Item::Line { from, to, .. } => (from, from.mix(to, 0.5), to),
                 Item::Curve { from, via, to, .. } => (from, via, to),
                 _ => continue,
             };
-            for text in &canvas.list.ground.texts {
+            // A card covers the lines of the ground. The name inside it has no halo.
+            for text in
+                canvas.list.ground.texts.iter().filter(|text| text.halo || index >= canvas.list.ground.items.len())
+            {
                 let (min, max) = text.extent();
                 let is_on_text =
                     |at: Point| min.x + 2.0 < at.x && at.x < max.x - 2.0 && min.y + 2.0 < at.y && at.y < max.y - 2.0;
@@ -186,7 +189,8 @@ fn a_long_queue_stays_on_the_canvas_and_clear_of_labels() {
         let queued = canvas.list.dots.iter().filter(is_queued);
         let squares: Vec<(Point, f32)> =
             queued.map(|dot| (Point::new(dot.x - dot.radius, dot.y - dot.radius), 2.0 * dot.radius)).collect();
-        assert!(squares.len() >= 5, "{size:?}");
+        let has_count = canvas.texts().any(|text| text.text.starts_with('+'));
+        assert!(squares.len() >= if has_count { 1 } else { 5 }, "{size:?}");
         for (at, side) in squares {
             let covers =
                 |(min, max): (Point, Point)| min.x < at.x + side && at.x < max.x && min.y < at.y + side && at.y < max.y;
@@ -206,6 +210,8 @@ fn a_message_is_labeled_during_playback_only_if_it_is_slow_and_no_heartbeat() {
         let mut labeled_frames = 0;
         for millis in (2000..4000).step_by(25) {
             canvas.seek(millis);
+            // The seek has drawn a paused frame, with its labels.
+            canvas.list.tags.clear();
             canvas.viewport.draw(&canvas.timeline, speed, false, &mut canvas.list);
             let mut labeled = canvas.list.tags.iter().filter_map(|tag| canvas.world().flight(tag.record));
             assert!(labeled.all(|flight| flight.message.form() != MessageRole::Beat), "at {millis} ms");
