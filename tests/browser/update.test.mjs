@@ -5,7 +5,6 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { extname, join } from "node:path";
 import { test } from "node:test";
-import { openTab } from "./frame.mjs";
 import { RELEASE_ONLY } from "./dist.mjs";
 import { pause } from "./gestures.mjs";
 import { DIST, serve, setUp, started, visit } from "./harness.mjs";

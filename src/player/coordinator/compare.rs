@@ -26,7 +26,10 @@ impl Player {
             CompareAction::Lesson => self.compare_lesson_step(),
             CompareAction::Repeat => self.repeat_comparison(),
         }
-        self.sync();
+        // A full `sync` would spend the pinned run's budget for this frame again.
+        self.sync_guide();
+        self.sync_story();
+        self.viewport.sync(&self.timeline.run().world);
     }
 
     pub(in crate::player) fn pin(&mut self, pinned: Option<&BaselineRun>) {

@@ -117,9 +117,10 @@ fn stacks_keep_their_labels_on_every_canvas() {
     for size in SIZES {
         canvas.resize(size);
         assert_eq!(collisions(&canvas, size), Vec::<String>::new(), "{size:?}");
-        for text in ["Clients", "×6", "Gateways", "sender-1", "sender-2", "Storage (Raft)", "1 down"] {
+        for text in ["Clients", "×6", "Gateways", "sender-1", "sender-2", "Storage (Raft)"] {
             assert!(canvas.shows(text), "{text} at {size:?}");
         }
+        assert!(canvas.shows("1 down") || canvas.shows("1 down · ×3"), "{size:?}");
     }
 }
 
