@@ -69,6 +69,7 @@ test("what was done in a lesson is told in the gallery, and the next one is offe
   await started(page);
   await page.locator("button.act").click();
   await playUntil(page.locator(".answer.right"));
+  await page.locator("#scenario").click();
   await page.getByRole("link", { name: "All scenarios" }).click();
   const card = page.locator('.card[data-name="one-computer"]');
   await card.getByText(/^\d+ of \d+ done$/).waitFor();

@@ -103,7 +103,7 @@ fn an_architecture_is_offered_remedies_that_were_tested() {
     player.dispatch(kill("db-1"));
     settle(&mut player);
     try_remedy(&mut player, "Twice the replicas of DB");
-    assert!(text(&player).contains("“db: replicas 1 → 2”. The change helps"), "{}", text(&player));
+    assert!(text(&player).contains("“DB: replicas 1 → 2”. The change helps"), "{}", text(&player));
     assert_eq!(text(&shared(&player)), text(&player));
 }
 
