@@ -54,6 +54,10 @@ impl Viewport {
 
     /// Returns the featured nodes that have been removed, with their templates, if the layout can keep their places.
     pub(super) fn departed(&self, world: &World) -> Vec<(NodeId, u32)> {
+        // A board has no vacant places.
+        if self.focus.allows_board {
+            return Vec::new();
+        }
         let can_respace = self.focus.respaces
             && self.plan.positions.is_empty()
             && !matches!(self.plan.layout, LayoutKind::Force | LayoutKind::Map)
