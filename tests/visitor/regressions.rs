@@ -26,9 +26,9 @@ fn no_request_fails_in_an_untouched_design() {
 
 #[test]
 fn the_database_behind_an_added_part_can_be_killed() {
-    for part in ["database-1: Cache", "database-1: Queue with workers"] {
+    for part in ["Database: Cache", "Database: Queue with workers"] {
         let player =
-            replay(Import(0), &[(Part, part), (Seek, "1 s ahead"), (Fault, "database-1: Kill"), (Seek, "3 s ahead")]);
+            replay(Import(0), &[(Part, part), (Seek, "1 s ahead"), (Fault, "Database: Kill"), (Seek, "3 s ahead")]);
         assert!(player.timeline().run().request_counts().failed > 0);
     }
 }
@@ -38,7 +38,7 @@ fn an_added_group_gets_a_remedy() {
     let player = replay(
         Import(0),
         &[
-            (Part, "api-1: Balancer and another server"),
+            (Part, "API: Balancer and another server"),
             (Seek, "3 s ahead"),
             (Fault, "balancer-1: Kill"),
             (Remedy, "Twice the replicas of balancer"),
@@ -53,7 +53,7 @@ fn an_added_group_gets_a_remedy() {
 fn a_grown_design_has_its_slider_and_the_menus_of_its_added_groups() {
     replay(
         Import(0),
-        &[(Part, "api-1: Rate limiter"), (Setting, "Traffic: 10%"), (Mode, "Tools"), (Fault, "limiter-1: Add a node")],
+        &[(Part, "API: Rate limiter"), (Setting, "Traffic: 10%"), (Mode, "Tools"), (Fault, "limiter-1: Add a node")],
     );
 }
 
@@ -61,7 +61,7 @@ fn a_grown_design_has_its_slider_and_the_menus_of_its_added_groups() {
 fn a_balancer_can_move_to_the_caller_of_its_group() {
     let wait = (Seek, "3 s ahead");
     let [at_back, at_front] =
-        ["back-service-1: Balancer and another server", "front-service-1: Balancer and another server"];
+        ["Back service: Balancer and another server", "Front service: Balancer and another server"];
     let steps = [(Part, at_back), wait, (Part, "balancer-1: Remove this part"), wait, (Part, at_front), wait, wait];
     assert_eq!(replay(Import(1), &steps).timeline().run().request_counts().failed, 0);
 }
