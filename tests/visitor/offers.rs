@@ -150,7 +150,7 @@ fn offer_faults(player: &Player, offers: &mut Offers) {
     for (name, target) in targets(player) {
         if player.is_guided() {
             offers.add_menu(&name, guide_tools(player, target));
-        } else if player.is_in_play() {
+        } else if player.is_in_play() && !player.has_tools() {
             offers.add_menu(&name, direct_actions(player, target));
         } else {
             offers.add_menu(&name, menu(player, target));
