@@ -28,7 +28,7 @@ use super::widgets::Button;
 /// The screens that have room for only one panel beside the stage. style.css has the same limit.
 const ONE_PANEL: &str = "(max-width: 1100px)";
 
-/// What the left panel holds.
+/// The content of the left panel.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Panel {
     Editor,

@@ -248,7 +248,7 @@ fn tag_current_entry(id: EntryId) {
     let _ = history().replace_state(&id.into(), "");
 }
 
-/// What a history entry shows.
+/// The scenario, step and mode of a history entry.
 #[derive(Clone)]
 struct Place {
     document: Rc<Document>,
