@@ -48,7 +48,12 @@ impl Scenario {
     /// [`Error::Invalid`], with each problem and its location.
     pub fn parse(text: &str) -> Result<Scenario, Error> {
         if let Some(diagram) = Diagram::read(text) {
-            return Ok(Scenario::of(diagram.map_err(|error| error.problem())?.document));
+            let mut document = Document::clone(&diagram.map_err(|error| error.problem())?.document);
+            // A program knows a diagram's nodes by their keys, such as `postgres-1`, and not by their labels.
+            for group in &mut document.groups {
+                group.display_name = None;
+            }
+            return Ok(Scenario::of(document));
         }
         Ok(match Input::parse(text, None, &RecordingOptions::default()).map_err(Error::Invalid)? {
             Input::Scenario(document) => Scenario::of(document),
