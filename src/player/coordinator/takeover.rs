@@ -167,16 +167,12 @@ mod tests {
             };
             let player = opened();
             let mut animation = player.animation(player.poster_spec(SIZE)).expect("a valid interval");
-            let hits =
-                std::iter::repeat_with(|| Some(animation.draw(96)?.hits.clone())).flatten().next().expect("hits");
-            let nodes = hits.iter().filter_map(|hit| match hit.area {
-                HitArea::Disc { at, .. } => Some((hit.target, at)),
-                HitArea::Path { .. } => None,
-            });
-            assert!(nodes.clone().count() > 2);
-            for (target, Point { x, y }) in nodes {
+            let nodes =
+                std::iter::repeat_with(|| animation.draw(96).map(node_centers)).flatten().next().expect("a frame");
+            assert!(nodes.len() > 2);
+            for (id, Point { x, y }) in nodes {
                 let poster = PosterState { click: Some((x, y)), ..after(2.0) };
-                assert_eq!(opened().continue_from_poster(&poster, None), Some(target));
+                assert_eq!(opened().continue_from_poster(&poster, None), Some(Target::Node(id)));
             }
         }
     }
