@@ -161,7 +161,7 @@ fn draw_panel(painter: &mut PanelPainter, panel: &Panel, area: Rect) -> Option<P
         Widget::Histogram(samples) => temporal::draw_histogram(painter, samples, body),
         Widget::Ring(ring) => ring::draw_ring(painter, ring, &panel.legend, body),
         Widget::Diagram(diagram) => spatial::draw_diagram(painter, diagram, body),
-        Widget::Screens(screens) => spatial::draw_screens(painter, screens, body),
+        Widget::Screens(screens) => cards::draw_screens(painter, screens, body),
     }
     None
 }

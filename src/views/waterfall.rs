@@ -148,7 +148,8 @@ fn traced_records<'a>(input: &TraceInput<'a>) -> Vec<&'a Record> {
     }
 }
 
-/// Returns the request to show: that of the selected message, the one shown before, or else the latest finished one.
+/// Returns the request to show: that of the selected message, the one shown before, or else the slowest or
+/// the latest finished one.
 fn request_to_show(input: &TraceInput, spans: &[Span], requests: &[Request]) -> Option<Request> {
     let root = |record: RecordId| {
         let index = spans.binary_search_by_key(&record, |span| span.record).ok()?;
@@ -164,6 +165,9 @@ fn request_to_show(input: &TraceInput, spans: &[Span], requests: &[Request]) -> 
         return Some(listed.cloned().unwrap_or_else(|| unlisted_request(spans, root)));
     }
     let until = input.until;
+    if input.look.slowest {
+        return sort_for_list(requests, true, until, input.world.now()).first().copied().cloned();
+    }
     // Prefer a request that was answered or lost a message over a chain that merely ended.
     let outcome_time = |request: &Request| request.answered.or((request.lost > 0).then_some(request.end));
     let latest_by = |time_of: &dyn Fn(&Request) -> Option<Time>| {

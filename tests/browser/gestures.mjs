@@ -99,7 +99,7 @@ export async function press(page, name, key) {
   await page.keyboard.press(key);
 }
 
-export const log = (page) => page.locator(".log-panel");
+export const log = (page) => page.locator(".log-panel .logbook");
 /** Waits until the log has a line. */
 export async function logged(page, text) {
   await openTab(page, "events");

@@ -71,7 +71,7 @@ test("the log is one stop of the Tab key, and arrows go from line to line", asyn
   const page = await stage.open(t, "#1~chat.kill~sender-1~1s.at~6s.end");
   await page.locator(".journey").waitFor({ state: "detached" });
   await openTab(page, "events");
-  const lines = page.locator(".log-panel li button");
+  const lines = page.locator(".log-panel .what");
   await lines.nth(2).waitFor();
   assert.equal(await page.locator(".log-panel li button:not([tabindex='-1'])").count(), 1);
   await lines.first().focus();

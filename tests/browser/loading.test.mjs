@@ -202,7 +202,7 @@ test("the first screen takes over from its poster, and a click on the server off
   await progress(page.getByRole("progressbar"), 0.499);
   await page.waitForTimeout(1500);
   app.finish();
-  await page.locator(".selection-tools").getByRole("button", { name: "Kill" }).waitFor();
+  await page.locator(".direct-actions").getByRole("button", { name: "Kill" }).waitFor();
   // The step starts at 6 s, and the poster has played for 1.5 s, slowed for its first message.
   assert((await clock(page)) > 6.15);
 });

@@ -90,3 +90,30 @@ test("the bare address is the front page, from which Continue and Build your own
     await component(page, "balancer.*").waitFor({ state: "attached" });
   }
 });
+
+test("the search returns to a run that was changed", async (t) => {
+  const page = await stage.open(t, "#1~balancing.view~playground.end", DESKTOP);
+  await page.locator(".health b").first().waitFor();
+  await press(page, "server-2", "k");
+  await button(page, "Build your own").click();
+  await page.locator(".next-goal").waitFor();
+  await openScenario(page, "balancing");
+  await componentIs(page, "server-2", "crashed");
+});
+
+test("on a phone, the parts leave the node in sight, and a shared system does not replace the saved one", async (t) => {
+  const page = await stage.open(t, "#1.grow", PHONE);
+  const plus = page.getByRole("button", { name: /^Add a part at server/ });
+  await plus.click();
+  assert((await plus.boundingBox()).y + 80 < (await page.locator(".direct-actions").boundingBox()).y);
+  await page.getByRole("button", { name: /^Balancer/ }).click();
+  await page.waitForURL(/add~balancer/);
+  await page.goto(new URL("?shared#1~grow.set~database~add~queue~2s.at~3s.view~playground.end", page.url()).href);
+  await component(page, "queue.*").waitFor({ state: "attached" });
+  await page.locator(".brand").click();
+  await page.locator("#continue").waitFor();
+  await openTools(page);
+  await button(page, "Build your own").click();
+  await component(page, "balancer.*").waitFor({ state: "attached" });
+  await page.locator(".next-goal").waitFor();
+});

@@ -45,7 +45,7 @@ const fragment = execFileSync("cargo", ["run", "--quiet", "--", "link", "-", "--
 const { page } = await visit(browser, `${host.url}/?embed=1&mode=play#${fragment.split("#").pop()}`, { width: 1440, height: 900 });
 await started(page);
 await clockPasses(page, 10);
-await click(page, "postgres-1");
+await click(page, "Postgres");
 await page.getByRole("button", { name: "Kill", exact: true }).click();
 const [killedAt, simulated] = [performance.now(), await clock(page)];
 await page.locator(".remedies button").first().waitFor();

@@ -74,6 +74,8 @@ pub(crate) enum CardLine {
     /// A gauge with its text. Only the text of its label is shown.
     Gauge(Bar),
     Bubble(Bubble),
+    /// The slots of a queue that the protocol keeps itself, with the number of items that wait.
+    Slots(usize),
 }
 
 impl Card {

@@ -73,6 +73,8 @@ impl super::Card {
             }
             CardLine::Item(chip, detail) => vec![chip.text.clone(), detail.clone()],
             CardLine::Gauge(bar) => vec![bar.label.text.clone(), bar.text.clone()],
+            // The note has their number.
+            CardLine::Slots(_) => Vec::new(),
             CardLine::Bubble(bubble) => vec![bubble.chip.text.clone(), bubble.status.clone()],
         };
         let lines = last_items(self.lines.iter().collect()).flat_map(phrases);

@@ -1,4 +1,4 @@
-//! The event log: a short list beside the canvas, and a filterable view.
+//! The event log, as plain lines and as rows that can be filtered.
 
 use crate::model::{Family, Record, RecordKind, Violation, World};
 use crate::player::Player;
@@ -9,7 +9,7 @@ use crate::trace::{describe_record, is_notable, is_routine};
 /// The number of lines shown from after the cursor.
 const MAX_LINES_AHEAD: usize = 3;
 
-/// A line of the short log beside the canvas.
+/// An event as a line of text.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LogLine {
     pub record: RecordId,
@@ -230,42 +230,32 @@ fn is_message(kind: &RecordKind) -> bool {
 /// Returns the latest notable events and violations, newest first, and optionally messages. If a node is selected, it
 /// returns that node's events.
 pub fn log_lines(player: &Player, with_messages: bool, limit: usize) -> Vec<LogLine> {
-    let world = &player.timeline().run().world;
     let node_filter = match player.view().selected {
         Some(Target::Node(id)) => Some(id),
         _ => None,
     };
-    let line = |record| LogLine::from_record(record, world);
-    let mut lines: Vec<LogLine> = if with_messages || node_filter.is_some() {
+    if with_messages || node_filter.is_some() {
         let is_included =
             |record: &&Record| !is_routine(&record.what) && node_filter.is_none_or(|id| involves_node(record, id));
-        player.timeline().log().iter().rev().filter(is_included).take(limit).map(line).collect()
-    } else {
-        let (past, ahead) = notable_events(player);
-        let ahead = ahead.iter().take(MAX_LINES_AHEAD).rev();
-        ahead.chain(past.iter().rev()).take(limit).map(line).collect()
-    };
-    for (index, violation) in player.timeline().run().violations().iter().enumerate() {
-        let line = LogLine::from_violation(index, violation);
-        // A liveness violation is detected long after the record that it refers to.
-        let position = lines.partition_point(|line| (line.time, line.record) > (violation.at, violation.record));
-        if position < limit {
-            lines.insert(position, line);
-        }
+        return with_violations(player, player.timeline().log().iter().rev().filter(is_included), limit);
     }
-    lines
+    let (past, ahead) = notable_events(player);
+    with_violations(player, ahead.iter().take(MAX_LINES_AHEAD).rev().chain(past.iter().rev()), limit)
 }
 
 /// Returns the last faults, protocol milestones and violations before the cursor, newest first. Lost messages, which
 /// would crowd them out, are left out.
 pub fn latest_events(player: &Player, count: usize) -> Vec<LogLine> {
-    let run = player.timeline().run();
     let (past, _) = notable_events(player);
-    let records = past.iter().rev().filter(|record| !matches!(record.what, RecordKind::Lost { .. })).take(count);
-    let events = records.map(|record| LogLine::from_record(record, &run.world));
+    with_violations(player, past.iter().rev().filter(|record| !matches!(record.what, RecordKind::Lost { .. })), count)
+}
+
+fn with_violations<'a>(player: &Player, records: impl Iterator<Item = &'a Record>, count: usize) -> Vec<LogLine> {
+    let run = player.timeline().run();
+    let events = records.take(count).map(|record| LogLine::from_record(record, &run.world));
     let violations = run.violations().iter().enumerate().rev().take(count);
     let violations = violations.map(|(index, violation)| LogLine::from_violation(index, violation));
-    let mut lines: Vec<LogLine> = events.chain(violations).collect();
+    let mut lines: Vec<LogLine> = violations.chain(events).collect();
     lines.compact_sort_by_key(|line| std::cmp::Reverse((line.time, line.record)));
     lines.truncate(count);
     lines

@@ -117,7 +117,7 @@ fn channels_card(tower: &Instance<Tower>) -> Card {
         _ if index + tower.config.guard >= total => Chip::dashed(tr!("guard"), Hue::Caution),
         _ => Chip::dashed(tr!("free"), Hue::Plain),
     };
-    let channels = (0..total.min(8)).map(channel).collect();
+    let channels = (0..total.min(8)).map(|index| channel(index).with_short_text((index + 1).to_string())).collect();
     let card = tower_card(tower.id, 1.0).line(CardLine::Chips(String::new(), channels));
     match total.saturating_sub(used) {
         0 => card.note(tr!("full"), Hue::Bad),

@@ -97,6 +97,9 @@ fn broker_card(
     for chips in partitions.chunks(CHIPS_PER_LINE) {
         card.lines.push(CardLine::Chips(String::new(), chips.to_vec()));
     }
+    if !partitions.is_empty() {
+        card.lines.push(CardLine::Slots(waiting as usize));
+    }
     if broker.state.is_some_and(|state| state.coordinator.is_rebalancing()) {
         return card.note(tr!("rebalancing"), Hue::Caution);
     }

@@ -29,7 +29,7 @@ fn machine_card(machine: &Instance<MulticoreMachine>) -> Card {
     let note = if state.resizing { tr!("stopped, queue {waiting}") } else { tr!("queue {waiting}") };
     let card = card.note(note, Hue::Plain.bad_if(state.resizing || waiting > cores));
     let row = |first: usize| CardLine::Chips(String::new(), (first..cores).take(CORES_PER_ROW).map(core).collect());
-    Card { lines: (0..cores).step_by(CORES_PER_ROW).map(row).collect(), ..card }
+    Card { lines: (0..cores).step_by(CORES_PER_ROW).map(row).collect(), ..card }.line(CardLine::Slots(waiting))
 }
 
 fn core_chip(index: usize, is_busy: bool) -> Chip {

@@ -146,7 +146,7 @@ fn entries(kind: MenuKind, player: &Player) -> Vec<(MenuEntry, &'static str)> {
 }
 
 /// Returns the distinct group names, in order of first appearance.
-pub fn group_names<'a>(entries: impl IntoIterator<Item = &'a MenuEntry>) -> Vec<&'a str> {
+fn group_names<'a>(entries: impl IntoIterator<Item = &'a MenuEntry>) -> Vec<&'a str> {
     let mut names = Vec::new();
     for MenuEntry { group, .. } in entries {
         if !group.is_empty() && !names.contains(&group.as_str()) {

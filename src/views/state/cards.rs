@@ -9,6 +9,7 @@ use crate::scene::{Anchor, CardFrame, ColorRole, DisplayList, MIN_TEXT_SIZE, Pen
 
 use super::painter::{Font, PanelPainter, Rect};
 use moves::PlacedChip;
+pub(super) use phone::draw_screens;
 
 /// The heights of a card's parts at full size, in pixels.
 const TITLE: f32 = 24.0;
@@ -123,7 +124,7 @@ pub(crate) fn draw_cards(context: &CardContext, list: &mut DisplayList) {
         let hits = &mut Vec::new();
         let painter = &mut PanelPainter::new(&mut list.live, hits, area.inset(-4.0, 0.0), None);
         let shown = if card.is_phone {
-            phone::draw(painter, area, frame, card, (context.followed)(card))
+            phone::draw(painter, area, &frame.title, note_of(frame, card), &card.lines, (context.followed)(card))
         } else {
             draw_card(painter, area, frame, card, &mut moving)
         };

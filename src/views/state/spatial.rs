@@ -1,6 +1,6 @@
-//! The widgets in which position has a meaning: diagrams and chat screens.
+//! The diagram, a widget in which position has a meaning.
 
-use crate::model::state::{Bubble, ChatScreen, Chip, Diagram, Fill, Hue, Marker, Shape};
+use crate::model::state::{Chip, Diagram, Fill, Marker, Shape};
 use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
 use crate::sim::CompactSort;
 
@@ -94,7 +94,10 @@ pub(super) fn draw_diagram(painter: &mut PanelPainter, diagram: &Diagram, area: 
     if frame.has_callouts {
         draw_callouts(painter, &mut chips, &frame, area);
     } else {
-        chips.iter_mut().for_each(|(marker, bounds)| draw_chip(painter, &marker.chip, bounds, frame.chip_height, area));
+        let first_chip = painter.layer.items.len();
+        for (marker, bounds) in &mut chips {
+            draw_chip(painter, &marker.chip, bounds, frame.chip_height, area, first_chip);
+        }
     }
     for (marker, bounds) in diagram.markers.iter().zip(&boxes) {
         painter.add_hit_area(bounds.inset(-2.5, -2.5), marker.node);
@@ -110,7 +113,7 @@ pub(super) fn draw_diagram(painter: &mut PanelPainter, diagram: &Diagram, area: 
 
 /// Draws a chip over the center of `bounds`, which becomes its box. It shifts sideways or takes its short form if it
 /// has no room, and is a dot as the last resort.
-fn draw_chip(painter: &mut PanelPainter, chip: &Chip, bounds: &mut Rect, height: f32, area: Rect) {
+fn draw_chip(painter: &mut PanelPainter, chip: &Chip, bounds: &mut Rect, height: f32, area: Rect, first_chip: usize) {
     let center = bounds.center();
     let fitted = |text: &str, shift: f32| {
         let width = (Font::CHIP.width(text) + 8.0).clamp(CHIP_HEIGHT, area.width.max(CHIP_HEIGHT));
@@ -125,7 +128,11 @@ fn draw_chip(painter: &mut PanelPainter, chip: &Chip, bounds: &mut Rect, height:
             painter.reserve(area);
             *bounds = area;
         }
-        None => painter.dot(center, 4.5, chip),
+        None => {
+            painter.dot(center, 4.5, chip);
+            // Like the other dots, it lies under the chips.
+            painter.layer.items[first_chip..].rotate_right(1);
+        }
     }
 }
 
@@ -147,61 +154,5 @@ fn draw_callouts(painter: &mut PanelPainter, chips: &mut [(&Marker, &mut Rect)],
             painter.chip(**bounds, chip, false);
             painter.reserve(**bounds);
         }
-    }
-}
-
-/// Draws the screens side by side, each with its newest messages.
-pub(super) fn draw_screens(painter: &mut PanelPainter, screens: &[ChatScreen], area: Rect) {
-    // Low screens are set tighter, so that they keep a message or two.
-    let is_low = area.height < 100.0;
-    let (header_height, pitch) = if is_low { (17.0, 15.0) } else { (24.0, 23.0) };
-    let padding = if is_low { 1.0 } else { 4.0 };
-    let width = area.width / screens.len() as f32;
-    for (index, screen) in screens.iter().enumerate() {
-        let left = area.x + index as f32 * width;
-        let frame = area.slice_x(left, left + width).inset(3.0, 1.0);
-        painter.rect(frame, 12.0, Some(ColorRole::Panel), Some(Pen::new(ColorRole::Line, 1.25)));
-        let (inner, label) = (frame.inset(8.0, padding), &screen.label);
-        let header = Rect { height: header_height - padding, ..inner };
-        painter.text(
-            header.at((0.0, 0.5)),
-            Anchor::Start,
-            Font { weight: 600, ..Font::NAME },
-            inner.width,
-            &label.text,
-        );
-        let max_width = inner.width - Font::TITLE.width(&label.text) - 2.0;
-        painter.text(
-            header.at((1.0, 0.5)),
-            Anchor::End,
-            Font::NOTE.with_color(ColorRole::text_for_hue(label.hue)),
-            max_width,
-            &label.note,
-        );
-        painter.add_hit_area(header.inset(-4.0, 0.0), label.node);
-        let rule = frame.y + header_height;
-        painter.layer.line(Point::new(frame.x, rule), Point::new(frame.right(), rule), Pen::new(ColorRole::Faint, 1.0));
-        let capacity = ((inner.height + 1.5 - header_height) / pitch).max(0.0) as usize;
-        for (row, bubble) in screen.bubbles[screen.bubbles.len().saturating_sub(capacity)..].iter().enumerate() {
-            let row = Rect { y: rule + padding + 1.0 + row as f32 * pitch, height: pitch - padding.max(2.0), ..inner };
-            draw_bubble(painter, bubble, row);
-        }
-    }
-}
-
-pub(super) fn draw_bubble(painter: &mut PanelPainter, bubble: &Bubble, row: Rect) {
-    // A fault keeps its status. Otherwise the text comes first, since the fill repeats the status.
-    let fraction = if bubble.chip.hue == Hue::Bad { 0.7 } else { 1.0 };
-    let width = (Font::CHIP.width(&bubble.chip.text) + 16.0).min(row.width * fraction);
-    let (body, status, anchor) = match bubble.own {
-        true => (row.slice_x(row.right() - width, row.right()), row.right() - width - 4.0, Anchor::End),
-        false => (row.slice_x(row.x, row.x + width), row.x + width + 4.0, Anchor::Start),
-    };
-    let (fill, pen) = chip_style(&bubble.chip);
-    painter.rect(body, 9.0, Some(fill), pen);
-    painter.chip_text(body.inset(6.0, 0.0), &bubble.chip, false);
-    let room = row.width - width - 2.0;
-    if bubble.chip.hue == Hue::Bad || Font::NOTE.width(&bubble.status) <= room {
-        painter.text(Point::new(status, row.center().y), anchor, Font::NOTE, room, &bubble.status);
     }
 }

@@ -1,15 +1,15 @@
-//! The full log, with filters.
+//! The log and its filters, in the drawer or below the stage. Its list is a single tab stop.
 
 use std::rc::Rc;
 
 use js_sys::RegExp;
 use wasm_bindgen::prelude::*;
+use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 use crate::player::{Action, LogCategory, LogFilter, LogRow, log_rows};
 use crate::sim::format_time;
 use crate::ui::browser::dom;
-use crate::ui::components::widgets::log_list::{navigate, row_key, tab_index};
 use crate::ui::components::widgets::{Button, Select, SelectOption, family_class, options};
 use crate::ui::hooks::{UpdateField, use_copy, use_language, use_session};
 use crate::views::ViewKind;
@@ -19,12 +19,14 @@ use super::pane::Pane;
 const MAX_ROWS: usize = 400;
 
 #[derive(Properties, PartialEq)]
-pub struct LogPaneProps {
+pub struct LogProps {
     pub filter: UseStateHandle<LogFilter>,
+    #[prop_or_default]
+    pub is_docked: bool,
 }
 
 #[component]
-pub fn LogPane(LogPaneProps { filter }: &LogPaneProps) -> Html {
+pub fn Log(LogProps { filter, is_docked }: &LogProps) -> Html {
     let lang = use_language();
     let session = use_session();
     let copy = use_copy();
@@ -84,18 +86,18 @@ pub fn LogPane(LogPaneProps { filter }: &LogPaneProps) -> Html {
         // A line is translated whole, before the node's name is removed from its start.
         let translated = LogRow { text: lang.translate(&row.text).into_owned(), ..row.clone() };
         html! {
-            <li key={row_key(row.record, row.broken)} {class}>
+            <li key={row.broken.map_or_else(|| row.record.0.to_string(), |index| format!("violation {index}"))} {class}>
                 <button class="at" tabindex="-1" title={lang.attr("Jump to this time")} onclick={go_to}>
                     <time>{ format_time(time) }</time>
                 </button>
                 <button
                     class="what"
-                    tabindex={tab_index(index)}
+                    tabindex={if index == 0 { "0" } else { "-1" }}
                     onclick={session.callback(Action::Select(target))}
                     onpointerenter={session.callback(Action::Hover(target))}
                     onpointerleave={session.callback(Action::Hover(None))}
                 >
-                    <span class={classes!("node", family_class(row.family))}>{ lang.text(&row.node) }</span>
+                    <span class={classes!("node", family_class(row.family))}>{ lang.text(&row.node) }{ " " }</span>
                     <span>{ lang.text(translated.text_without_node()) }</span>
                 </button>
             </li>
@@ -107,16 +109,40 @@ pub fn LogPane(LogPaneProps { filter }: &LogPaneProps) -> Html {
         "No match in the last 20,000 records, which is all that the log keeps. Rewind to search older records."
     };
 
-    html! {
-        <Pane kind={ViewKind::Log} {tools}>
-            <div class="logbook">
-                if matches!(*query, Query::Invalid) {
-                    <p class="empty">{ lang.text("This regular expression is invalid.") }</p>
-                }
-                if rows.is_empty() { <p class="empty">{ lang.text(empty_message) }</p> }
-                <ol class="lines" onkeydown={navigate}>{ for rows.iter().enumerate().map(render_row) }</ol>
-            </div>
-        </Pane>
+    let list = html! {
+        <div class="logbook">
+            if matches!(*query, Query::Invalid) {
+                <p class="empty">{ lang.text("This regular expression is invalid.") }</p>
+            }
+            if rows.is_empty() { <p class="empty">{ lang.text(empty_message) }</p> }
+            <ol class="lines" onkeydown={navigate}>{ for rows.iter().enumerate().map(render_row) }</ol>
+        </div>
+    };
+    if *is_docked {
+        return html! { <Pane kind={ViewKind::Log} {tools}>{ list }</Pane> };
+    }
+    html! { <div class="log-panel"><p class="tools">{ tools }</p>{ list }</div> }
+}
+
+/// Moves the focus between rows with Up and Down, and between a row's buttons with Left and Right.
+fn navigate(event: KeyboardEvent) {
+    let button: Element = event.target_unchecked_into();
+    let Some(row) = button.parent_element() else { return };
+    let same_column = |row: Element| match button.previous_element_sibling() {
+        Some(_) => row.last_element_child(),
+        None => row.first_element_child(),
+    };
+    let next = match event.key().as_str() {
+        "ArrowDown" => row.next_element_sibling().and_then(same_column),
+        "ArrowUp" => row.previous_element_sibling().and_then(same_column),
+        "ArrowRight" => button.next_element_sibling(),
+        "ArrowLeft" => button.previous_element_sibling(),
+        _ => return,
+    };
+    event.prevent_default();
+    if let Some(next) = next {
+        // Unlike `dom::focus`, this scrolls the row into view.
+        let _ = next.unchecked_into::<HtmlElement>().focus();
     }
 }
 

@@ -16,7 +16,7 @@ use crate::ui::hooks::{use_language, use_selector};
 use crate::views::ViewKind;
 
 use charts::ChartsPane;
-use log::LogPane;
+pub use log::Log;
 pub use pane::ViewCanvas;
 use space_time::SpaceTimePane;
 use trace::TracePane;
@@ -42,7 +42,7 @@ pub fn Dock() -> Html {
         ViewKind::SpaceTime => html! { <SpaceTimePane key={kind.name()} /> },
         ViewKind::Trace => html! { <TracePane key={kind.name()} /> },
         ViewKind::Charts => html! { <ChartsPane key={kind.name()} /> },
-        ViewKind::Log => html! { <LogPane key={kind.name()} filter={&filter} /> },
+        ViewKind::Log => html! { <Log key={kind.name()} filter={&filter} is_docked=true /> },
         ViewKind::State | ViewKind::Both | ViewKind::Pinned => Html::default(),
     };
     let on_resize = height.setter().to_callback().reform(|height: f64| height.clamp(MIN_HEIGHT, MAX_HEIGHT));

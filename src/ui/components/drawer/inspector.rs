@@ -5,9 +5,8 @@ use yew::prelude::*;
 use crate::player::{self, Action, FieldModel, InboxItem, MenuEntry, Player};
 use crate::scenario::SimAction;
 use crate::scene::Target;
-use crate::ui::components::menu::group_names;
 use crate::ui::components::widgets::{Button, Field, family_class};
-use crate::ui::hooks::{use_language, use_session, use_session_handle};
+use crate::ui::hooks::{MenuKind, use_language, use_overlay, use_session, use_session_handle};
 
 use super::chart::Chart;
 
@@ -17,7 +16,7 @@ const MAX_NAMES: usize = 8;
 const MAX_SHORT_VALUE_LEN: usize = 14;
 /// The shortcuts of the actions in the first row: kill, restart, pause, slow down, cut and hold.
 const COMMON_KEYS: [char; 6] = ['k', 'r', 'p', 's', 'c', 'h'];
-/// With more top-level actions than this, the uncommon ones are collapsed.
+/// With more top-level actions than this, the uncommon ones are only in the menu.
 const MAX_EXPANDED_ACTIONS: usize = 4;
 
 #[component]
@@ -102,10 +101,10 @@ struct ActionsProps {
     entries: Vec<MenuEntry>,
 }
 
-/// One row of common actions. The others are collapsed.
+/// One row of common actions. The others are in the context menu.
 #[component]
 fn Actions(ActionsProps { entries, target }: &ActionsProps) -> Html {
-    let lang = use_language();
+    let overlay = use_overlay();
     let session = use_session_handle();
 
     let button = |entry: &MenuEntry| {
@@ -124,25 +123,13 @@ fn Actions(ActionsProps { entries, target }: &ActionsProps) -> Html {
             && (entries.len() <= MAX_EXPANDED_ACTIONS
                 || entry.idle.is_none() && entry.key.is_some_and(|key| COMMON_KEYS.contains(&key)))
     };
-    let collapsed = |group: &str| {
-        entries.iter().filter(|entry| entry.group == group && !is_common(entry)).map(button).collect::<Html>()
-    };
 
     html! {
         <div class="actions">
             { for entries.iter().filter(is_common).map(button) }
             <crate::ui::components::follow::FollowButton target={*target} />
             if entries.iter().any(|entry| !is_common(&entry)) {
-                <details class="more">
-                    <summary>{ lang.text("More") }</summary>
-                    { collapsed("") }
-                    for group in group_names(entries) {
-                        <details key={group}>
-                            <summary>{ lang.text(group) }</summary>
-                            { collapsed(group) }
-                        </details>
-                    }
-                </details>
+                <Button text="More…" onclick={overlay.dropdown_callback(MenuKind::Target(*target))} />
             }
         </div>
     }

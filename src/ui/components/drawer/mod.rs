@@ -4,7 +4,6 @@ mod assumptions;
 mod chart;
 mod inspector;
 mod properties;
-mod recent_log;
 mod settings;
 mod tabs;
 

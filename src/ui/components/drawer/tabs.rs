@@ -4,6 +4,7 @@ use yew::prelude::*;
 
 use crate::player::{Action, CHART_CAPTION, CompareAction, Player, ViewAction, parameters, scenario_charts};
 use crate::ui::components::comparison::Comparison;
+use crate::ui::components::dock::Log;
 use crate::ui::components::stage::PartitionButtons;
 use crate::ui::components::state_view::StateView;
 use crate::ui::components::widgets::{Button, Parameters};
@@ -16,7 +17,6 @@ use super::Chart;
 use super::assumptions::Assumptions;
 use super::inspector::Inspector;
 use super::properties::PropertyList;
-use super::recent_log::RecentLog;
 
 #[component]
 pub fn Inspect() -> Html {
@@ -40,14 +40,17 @@ pub fn Inspect() -> Html {
 
 #[component]
 pub fn Events() -> Html {
+    let filter = use_state_eq(Default::default);
+    let is_docked = use_selector(|player| player.views().contains(&ViewKind::Log));
+
     html! {
         <>
             <p class="buttons">
                 <ViewButton kind={ViewKind::Trace} text="Trace a request" />
                 <ViewButton kind={ViewKind::SpaceTime} text={ViewKind::SpaceTime.title()} />
-                <ViewButton kind={ViewKind::Log} text="Full log" />
+                <ViewButton kind={ViewKind::Log} text="Wide log" />
             </p>
-            <RecentLog />
+            if !is_docked { <Log {filter} /> }
         </>
     }
 }

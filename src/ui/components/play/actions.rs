@@ -1,8 +1,11 @@
-//! The controls on the canvas, outside a lesson.
+//! The controls on the canvas.
 
 use yew::prelude::*;
 
-use crate::player::{Action, MenuEntry, add_buttons, direct_actions, has_parts, part_buttons, restart_buttons};
+use crate::player::{
+    Action, GuideAction, MenuEntry, Player, add_buttons, direct_actions, guide, guide_tools, has_parts, part_buttons,
+    restart_buttons,
+};
 use crate::scene::{Point, Target};
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{MenuKind, use_language, use_overlay, use_selector, use_session, use_session_handle};
@@ -46,9 +49,15 @@ pub fn AddButtons() -> Html {
     }
 }
 
+#[derive(Properties, PartialEq)]
+pub struct DirectActionsProps {
+    /// Offers only the actions that the open lesson step allows.
+    pub is_step: bool,
+}
+
 /// The buttons that lead to a group's parts, and the actions or the parts of the selection.
 #[component]
-pub fn DirectActions() -> Html {
+pub fn DirectActions(&DirectActionsProps { is_step }: &DirectActionsProps) -> Html {
     let session = use_session_handle();
     let buttons = use_selector(|player| if player.is_in_play() { part_buttons(player) } else { Vec::new() });
     let selected = use_selector(|player| player.view().selected);
@@ -80,20 +89,21 @@ pub fn DirectActions() -> Html {
                     <Button label={button.label.clone()} title={button.label.clone()} onclick={open(button.action)} />
                 </span>
             }
-            <ActionMenu shows_parts={selected.is_some() && *parts_of == selected} onparts={open(Action::Select(selected))} />
+            <ActionMenu {is_step} shows_parts={selected.is_some() && *parts_of == selected} onparts={open(Action::Select(selected))} />
         </>
     }
 }
 
 #[derive(Properties, PartialEq)]
 struct ActionMenuProps {
+    is_step: bool,
     shows_parts: bool,
     onparts: Callback<MouseEvent>,
 }
 
 /// The likeliest actions on the selected node or link, beside it.
 #[component]
-fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Html {
+fn ActionMenu(ActionMenuProps { is_step, shows_parts, onparts }: &ActionMenuProps) -> Html {
     let lang = use_language();
     let overlay = use_overlay();
     let stage = crate::ui::hooks::use_stage();
@@ -112,12 +122,25 @@ fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Htm
         Target::Flight(_) => None,
     };
     // A link, a view or a violation selects a node only to point at it.
-    let is_wanted =
-        *shows_parts || stage.clicked() == player.view().selected || player.is_in_play() && !player.has_tools();
+    let is_wanted = *is_step
+        || *shows_parts
+        || stage.clicked() == player.view().selected
+        || player.is_in_play() && !player.has_tools();
     if !is_wanted || overlay.current().is_some() || player.timeline().document().is_recording() {
         return Html::default();
     }
-    let Some(target) = player.view().selected else { return Html::default() };
+    let Some(mut target) = player.view().selected else { return Html::default() };
+    // A click on a step's busy link usually hits a message.
+    if let Target::Flight(record) = target
+        && let Some(sent) = world.flight(record)
+        && *is_step
+    {
+        target = Target::Link(sent.from.min(sent.to), sent.from.max(sent.to));
+    }
+    let entries = if *is_step { step_actions(&player, target) } else { direct_actions(&player, target) };
+    if *is_step && entries.is_empty() {
+        return Html::default();
+    }
     let Some((at, half_width, name)) = place(target) else { return Html::default() };
     let is_left = at.x + half_width + if *shows_parts { PARTS_WIDTH } else { ACTIONS_WIDTH } > player.view().width
         && at.x > player.view().width / 2.0;
@@ -145,14 +168,25 @@ fn ActionMenu(ActionMenuProps { shows_parts, onparts }: &ActionMenuProps) -> Htm
             aria-label={lang.attr("Actions")}
         >
             <b>{ name }</b>
-            if *shows_parts {
-                <Parts {target} />
-            } else {
-                { for direct_actions(&player, target).into_iter().map(item) }
+            if *shows_parts { <Parts {target} /> } else { { for entries.into_iter().map(item) } }
+            if !*shows_parts && !*is_step {
                 if !player.is_in_play() && !player.has_tools() { <crate::ui::components::follow::FollowButton {target} /> }
                 if player.is_in_play() && has_parts(player.timeline()) { <Button text="Add or remove a part…" onclick={onparts} /> }
                 <Button class="more" text="More…" onclick={overlay.dropdown_callback(MenuKind::context(Some(target)))} />
             }
         </div>
     }
+}
+
+/// Returns a step's tools for a target. The step's own action comes first, because the menu hides its button.
+fn step_actions(player: &Player, target: Target) -> Vec<MenuEntry> {
+    let mut entries = guide_tools(player, target);
+    if let Some(own) = player.guided_step().and_then(|step| step.action.as_ref())
+        && guide(player).and_then(|model| model.anchor).map(Target::Node) == Some(target)
+    {
+        entries.retain(|entry| entry.label != own.label);
+        let action = Action::Guide(GuideAction::Act);
+        entries.insert(0, MenuEntry { group: String::new(), label: own.label.clone(), key: None, action, idle: None });
+    }
+    entries
 }

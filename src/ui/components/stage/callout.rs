@@ -2,14 +2,11 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, GuideAction, guide, guide_tools, is_button_below};
+use crate::player::{Action, GuideAction, guide, is_button_below};
 use crate::scenario::SimAction;
 use crate::scene::{Point, Target};
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{NARROW, use_language, use_media_query, use_session, use_stage};
-
-/// The room that a row of tools needs above a node, in canvas pixels. Without it, they go below the node.
-const TOOLS_ROOM: f32 = 100.0;
+use crate::ui::hooks::{NARROW, use_media_query, use_session, use_stage};
 
 fn position_style(at: Point, radius: f32) -> String {
     format!("--x: {}px; --y: {}px; --radius: {}px", at.x as i32, at.y as i32, radius as i32)
@@ -38,57 +35,6 @@ pub fn Callout() -> Html {
             if !is_narrow && is_below.is_some() {
                 <Button class="act" text={action.label.clone()} onclick={session.callback(Action::Guide(GuideAction::Act))} />
             }
-        </div>
-    }
-}
-
-/// What the step lets the reader do to the selected node or link.
-#[component]
-pub fn SelectionTools() -> Html {
-    let lang = use_language();
-    let session = use_session();
-    let player = session.player();
-    let world = &player.timeline().run().world;
-    let position = |id| player.node_position(id);
-    // A click on a busy link usually hits a message.
-    let link_of = |target| match target {
-        Target::Flight(record) => {
-            world.flight(record).map(|sent| Target::Link(sent.from.min(sent.to), sent.from.max(sent.to)))
-        }
-        other => Some(other),
-    };
-    let Some((target, at, name)) = player.view().selected.and_then(link_of).and_then(|target| match target {
-        Target::Node(id) => Some((target, position(id)?, world.name(id).to_owned())),
-        Target::Link(a, b) => {
-            Some((target, position(a)?.mix(position(b)?, 0.5), format!("{} – {}", world.name(a), world.name(b))))
-        }
-        Target::Flight(_) => None,
-    }) else {
-        return Html::default();
-    };
-    let radius = if let Target::Node(id) = target { player.node_radius(id).unwrap_or(0.0) } else { 0.0 };
-    let entries = guide_tools(&player, target);
-    let is_anchor = guide(&player).and_then(|model| model.anchor).map(Target::Node) == Some(target);
-    let action = player.guided_step().and_then(|step| step.action.as_ref()).filter(|_| is_anchor);
-    let is_repeated = |label: &str| action.is_some_and(|action| action.label == label);
-    if entries.is_empty() {
-        return Html::default();
-    }
-    // A link's tooltip is above it.
-    let prefers_below = matches!(target, Target::Link(..)) && at.y + TOOLS_ROOM < player.view().height;
-    let is_below = prefers_below || at.y < radius + TOOLS_ROOM;
-
-    html! {
-        <div class={classes!("callout", is_below.then_some("below"))} ~style={position_style(at, radius)}>
-            <div class="selection-tools" role="group" aria-label={lang.attr("Actions")}>
-                <b>{ lang.text(&name) }</b>
-                if let Some(action) = action {
-                    <Button class="act" text={action.label.clone()} onclick={session.callback(Action::Guide(GuideAction::Act))} />
-                }
-                for entry in entries.iter().filter(|entry| !is_repeated(&entry.label)) {
-                    <Button text={entry.label.clone()} disabled={entry.idle.is_some()} onclick={session.callback(entry.action_or_notice())} />
-                }
-            </div>
         </div>
     }
 }

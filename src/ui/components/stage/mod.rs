@@ -16,8 +16,8 @@ use super::play::{AddButtons, DirectActions};
 use super::verdict::Verdict;
 use super::widgets::{Button, SeekProgress};
 use accessibility::{Announcements, NodeButtons};
+use callout::Callout;
 pub use callout::PartitionButtons;
-use callout::{Callout, SelectionTools};
 
 const CANVAS_LABEL: &str =
     "Simulation canvas. Tab selects the next node, letter keys act on it, and the question mark lists all shortcuts.";
@@ -68,12 +68,8 @@ pub fn Stage(&StageProps { embed, is_plain }: &StageProps) -> Html {
             <Announcements {embed} />
             <SeekProgress />
             if !is_drawing && !designing {
-                if guided {
-                    <Callout />
-                    <SelectionTools />
-                } else {
-                    <DirectActions />
-                }
+                if guided { <Callout /> }
+                <DirectActions is_step={guided} />
                 if is_in_play { <AddButtons /> }
             }
             if has_verdict && !has_tools { <Verdict /> }

@@ -4,7 +4,6 @@ mod button;
 mod dialog;
 mod field;
 mod icon;
-pub mod log_list;
 mod prose;
 mod seek_progress;
 mod select;

@@ -5,7 +5,6 @@ use crate::scene::{Anchor, ColorRole, Point};
 use crate::sim::NodeId;
 use crate::views::state::painter::{Font, PanelPainter, Rect};
 use crate::views::state::rows::{draw_queue, draw_track};
-use crate::views::state::spatial::draw_bubble;
 
 use super::fit_text;
 use super::moves::PlacedChip;
@@ -22,7 +21,8 @@ pub(super) fn draw(
         CardLine::Chips(label, chips) => return place_chips(painter, row, font, label, chips, node),
         CardLine::Item(chip, detail) => draw_item(painter, row, font, chip, detail),
         CardLine::Gauge(bar) => draw_gauge(painter, row, font, bar),
-        CardLine::Bubble(bubble) => draw_bubble(painter, bubble, row),
+        CardLine::Slots(waiting) => draw_slots(painter, row, *waiting),
+        CardLine::Bubble(bubble) => super::phone::draw_bubble(painter, bubble, row, font, false),
     }
     Vec::new()
 }
@@ -70,6 +70,15 @@ fn place_chips(
         x = area.right() + GAP;
     }
     placed
+}
+
+fn draw_slots(painter: &mut PanelPainter, row: Rect, waiting: usize) {
+    let pitch = row.height.min(16.0);
+    for place in 0..(row.width / pitch) as usize {
+        let at = Point::new(row.right() - (place as f32 + 0.5) * pitch, row.center().y);
+        let color = if place < waiting { ColorRole::Series(0) } else { ColorRole::Faint };
+        painter.layer.circle(at, 0.36 * pitch, Some(color), None);
+    }
 }
 
 fn draw_item(painter: &mut PanelPainter, row: Rect, font: Font, chip: &Chip, detail: &str) {

@@ -1,11 +1,11 @@
 //! A card that is drawn as a phone with a conversation.
 
-use crate::model::state::{Bubble, Card, CardLine, Hue};
-use crate::scene::{Anchor, CardFrame, ColorRole, MIN_TEXT_SIZE, Pen, Point};
+use crate::model::state::{Bubble, CardLine, ChatScreen, Hue};
+use crate::scene::{Anchor, ColorRole, MIN_TEXT_SIZE, Pen, Point};
 use crate::views::state::painter::{Font, PanelPainter, Rect, chip_style};
 
 use super::lines::chip_font;
-use super::{fit_text, note_of, take_row};
+use super::{fit_text, take_row};
 
 /// The height of a phone that has all the room it can use, in pixels.
 pub(super) const HEIGHT: f32 = 260.0;
@@ -13,12 +13,26 @@ pub(super) const HEIGHT: f32 = 260.0;
 const ROOMY_SIZE: (f32, f32) = (140.0, 180.0);
 const STATUS_HEIGHT: f32 = 15.0;
 
+/// Draws the phones of a panel side by side.
+pub(in crate::views::state) fn draw_screens(painter: &mut PanelPainter, screens: &[ChatScreen], area: Rect) {
+    let width = area.width / screens.len() as f32;
+    for (index, ChatScreen { label, bubbles }) in screens.iter().enumerate() {
+        let frame = Rect { x: area.x + index as f32 * width, width, ..area }.inset(3.0, 1.0);
+        painter.rect(frame, 12.0, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Text, 2.0)));
+        painter.add_hit_area(Rect { height: 24.0, ..frame }, label.node);
+        let lines = Vec::from_iter(bubbles.iter().cloned().map(CardLine::Bubble));
+        let note = if label.hue == Hue::Good { "" } else { &label.note };
+        draw(painter, frame, &label.text, (note, ColorRole::text_for_hue(label.hue)), &lines, None);
+    }
+}
+
 /// Draws the newest bubbles that fit, and the followed one. Returns their number.
 pub(super) fn draw(
     painter: &mut PanelPainter,
     area: Rect,
-    frame: &CardFrame,
-    card: &Card,
+    name: &str,
+    (note, color): (&str, ColorRole),
+    lines: &[CardLine],
     followed: Option<usize>,
 ) -> usize {
     let is_tall = area.height >= ROOMY_SIZE.1;
@@ -31,18 +45,17 @@ pub(super) fn draw(
         painter.rect(Rect::centered_at(speaker.center(), area.width * 0.26, 5.0), 2.5, Some(ColorRole::Faint), None);
     }
     let title = take_row(&mut rest, font.size + 9.0);
-    fit_text(painter, title.center(), Anchor::Middle, Font { weight: 600, ..font }, title.width, &frame.title);
+    fit_text(painter, title.center(), Anchor::Middle, Font { weight: 600, ..font }, title.width, name);
     let rule = Pen::new(ColorRole::Faint, 1.0);
     painter.layer.line(Point::new(area.x + 2.0, rest.y), Point::new(area.right() - 2.0, rest.y), rule);
     take_row(&mut rest, if is_roomy { 6.0 } else { 2.0 });
-    let (note, color) = note_of(frame, card);
     if !note.is_empty() {
         rest.height -= STATUS_HEIGHT;
         let at = Point::new(rest.center().x, rest.bottom() + STATUS_HEIGHT * 0.4);
         painter.text(at, Anchor::Middle, Font::NOTE.with_color(color), rest.width, note);
     }
 
-    let bubbles = visible_bubbles(card, followed, rest.height, pitch);
+    let bubbles = visible_bubbles(lines, followed, rest.height, pitch);
     for (index, bubble) in &bubbles {
         let row = take_row(&mut rest, pitch).inset(0.0, pitch * 0.1);
         draw_bubble(painter, bubble, row, font, followed == Some(*index));
@@ -58,11 +71,11 @@ pub(super) fn draw(
 }
 
 /// Returns the bubbles that fit into a height with their indices, oldest first.
-fn visible_bubbles(card: &Card, followed: Option<usize>, mut room: f32, pitch: f32) -> Vec<(usize, &Bubble)> {
-    let newest_first = (0..card.lines.len()).rev().filter(|index| Some(*index) != followed);
+fn visible_bubbles(lines: &[CardLine], followed: Option<usize>, mut room: f32, pitch: f32) -> Vec<(usize, &Bubble)> {
+    let newest_first = (0..lines.len()).rev().filter(|index| Some(*index) != followed);
     let mut visible: Vec<(usize, &Bubble)> = Vec::new();
     for index in followed.into_iter().chain(newest_first) {
-        let CardLine::Bubble(bubble) = &card.lines[index] else { continue };
+        let CardLine::Bubble(bubble) = &lines[index] else { continue };
         room -= if bubble.status.is_empty() { pitch } else { pitch + STATUS_HEIGHT };
         if room < -2.0 {
             break;
@@ -72,7 +85,7 @@ fn visible_bubbles(card: &Card, followed: Option<usize>, mut room: f32, pitch: f
     visible
 }
 
-fn draw_bubble(painter: &mut PanelPainter, bubble: &Bubble, row: Rect, font: Font, is_followed: bool) {
+pub(super) fn draw_bubble(painter: &mut PanelPainter, bubble: &Bubble, row: Rect, font: Font, is_followed: bool) {
     let text = &bubble.chip.text;
     let width = (font.width(text) + row.height * 0.8).min(row.width);
     let left = if bubble.own { row.right() - width } else { row.x };

@@ -9,7 +9,7 @@ use crate::timeline::Moment;
 use crate::ui::browser::{clipboard, url};
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_language, use_session_handle};
-use crate::ui::services::address::public_copy;
+use crate::ui::services::address::{is_public, public_copy};
 
 use super::copy_field::CopyField;
 
@@ -58,9 +58,7 @@ pub fn LinkForm(LinkFormProps { copy_button }: &LinkFormProps) -> Html {
                     </label>
                 }
             </fieldset>
-            if !crate::ui::services::address::is_public() {
-                // No phone could open the link.
-            } else if let Some(QrImage { side, path }) = &link.qr_code {
+            if let Some(QrImage { side, path }) = &link.qr_code {
                 <svg
                     class="qr"
                     viewBox={format!("0 0 {side} {side}")}
@@ -69,7 +67,7 @@ pub fn LinkForm(LinkFormProps { copy_button }: &LinkFormProps) -> Html {
                 >
                     <path d={path.clone()} />
                 </svg>
-            } else {
+            } else if is_public() {
                 <p class="qr">
                     { lang.text(&tr!("The link is too long for a QR code. The limit is {MAX_QR_BYTES} characters.")) }
                 </p>
@@ -109,7 +107,8 @@ impl ShareLink {
     fn new(player: &Player, variant: &ShareOption, with_extras: bool) -> Self {
         let display = if with_extras { variant.shown.clone() } else { variant.shown.clone().without_history() };
         let (url, budget) = address(player, &variant.moment, &display);
-        Self { qr_code: link::qr_code(&url), budget, url }
+        // No phone could open a link to this computer.
+        Self { qr_code: if is_public() { link::qr_code(&url) } else { None }, budget, url }
     }
 }
 

@@ -25,16 +25,14 @@ pub fn LocalNotice(LocalNoticeProps { on_change, on_download }: &LocalNoticeProp
     let copy = address::public_copy();
     let status = match copy {
         Some(_) => "Links lead to your public copy. It must be as new as this one.",
-        None if on_download.is_none() => {
-            "Only this computer can open links to this page. The zip below needs no address."
-        }
+        None if on_download.is_none() => "The zip below needs no address.",
         None => "Only this computer can open links to this page.",
     };
     let set_error = error.setter();
     let onchange = on_change.reform(move |text: String| set_error.set(address::set_public_copy(&text).err()));
 
     html! {
-        <div class={classes!("local-notice", copy.is_none().then_some("private"))}>
+        <div class={classes!("local-notice", (copy.is_none() && on_download.is_some()).then_some("private"))}>
             <p role="status">{ lang.text(status) }</p>
             if let Some(open) = on_download.as_ref().filter(|_| copy.is_none()) {
                 <Button text="Get a zip to send or publish" onclick={open.reform(drop)} />
