@@ -3,7 +3,7 @@
 use crate::sim::{DisplayName, DisplayNames, SettingTitle};
 
 use super::schema::Reader;
-use super::{Document, Group, LessonStep, ProblemKind};
+use super::{Document, Group, LessonStep, Playground, ProblemKind};
 
 pub(crate) const MAX_DISPLAY_NAME_CHARS: usize = 40;
 
@@ -29,6 +29,25 @@ impl Document {
             return None;
         }
         Some(self.display_names_with(&story.names))
+    }
+
+    /// Returns the names in a playground, which numbers only replicas and the nodes of groups that can grow.
+    pub(crate) fn playground_names(&self, playground: &Playground) -> DisplayNames {
+        let mut names = self.display_names_with(&playground.names);
+        for group in &self.groups {
+            let prefix = group.node_prefix();
+            let is_shared =
+                |other: &Group| other.name != group.name && (other.node_prefix() == prefix || other.name == prefix);
+            let is_taken = self.groups.iter().any(is_shared)
+                || names.nodes.iter().any(|shown| shown.name == prefix)
+                || playground.names.values().any(|name| name == prefix);
+            let can_grow = self.has_calls() || playground.growing.contains(&group.name);
+            if group.count == 1 && !can_grow && !is_taken {
+                // An earlier entry for the prefix takes precedence.
+                names.nodes.push(DisplayName { prefix: prefix.to_owned(), name: prefix.to_owned(), is_single: true });
+            }
+        }
+        names
     }
 
     /// Returns the names with those of some nodes and groups replaced.

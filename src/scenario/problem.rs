@@ -20,6 +20,9 @@ pub struct Problem {
     pub told: String,
 }
 
+/// Introduces the valid names, after a clause and after a sentence.
+const CHOICES: [&str; 2] = ["; available: ", " Available: "];
+
 impl Problem {
     /// Creates a problem of the kind [`ProblemKind::Other`], for code outside this crate. Both arguments are truncated,
     /// and invisible characters are replaced.
@@ -48,6 +51,11 @@ impl Problem {
         Problem::unknown_dyn(path.as_ref(), category, name, &mut names)
     }
 
+    /// Returns a message without the list of valid names, for which a notice has no room.
+    pub(crate) fn without_choices(message: &str) -> &str {
+        CHOICES.iter().find_map(|start| message.rsplit_once(start)).map_or(message, |(cause, _)| cause)
+    }
+
     fn unknown_dyn(path: &str, category: &str, name: &str, names: &mut dyn Iterator<Item = &str>) -> Problem {
         let mut names: Vec<&str> = names.collect();
         names.dedup();
@@ -55,8 +63,8 @@ impl Problem {
         let mut message = tr!("there is no {category} \"{}\"{hint}", excerpt(name));
         message.push_str(match (names.is_empty(), hint.is_empty()) {
             (true, _) => "; none are defined",
-            (_, true) => "; available: ",
-            _ => " Available: ",
+            (_, true) => CHOICES[0],
+            _ => CHOICES[1],
         });
         // Enough room for all event names, but not for every node of a large group.
         let mut remaining = 480usize;

@@ -188,6 +188,7 @@ impl Redesign {
     pub fn describe(&self, group: &str) -> String {
         match self {
             Redesign::Add(part) => tr!("add {} at {group}", part.noun()),
+            Redesign::Remove(part) if part.noun().contains(group) => tr!("remove {node}", node = part.noun()),
             Redesign::Remove(part) => tr!("remove {} at {group}", part.noun()),
             Redesign::Arrow { callee, setting, value } => {
                 let (field, value) = call_settings_kind().spell_setting(setting, value, Spelling::Standard);

@@ -32,7 +32,7 @@ pub(super) use names::is_idle_client;
 /// Labels avoid links, and links pass behind labels, only if there are at most this many links.
 const MAX_AVOIDED_LINKS: usize = 200;
 /// With more links than this, or on a small canvas, each delay is shown once.
-const MAX_TIMED_LINKS: usize = 8;
+const MAX_TIMED_LINKS: usize = 4;
 
 const CARD_HIT_RADIUS: f32 = 16.0;
 
@@ -58,7 +58,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     if let Some(partition) = Partition::detect(scene.world) {
         list.boundary = boundary::segments(scene, &partition, &links);
     }
-    let mut areas = if scene.layout.focus().columns.is_empty() { areas::measure(scene) } else { Vec::new() };
+    let mut areas = areas::measure(scene);
     // A card would cover the zone that has only its node.
     areas.retain(|area| !area.is_minor || !scene.layout.has_cards());
     // A layer paints its texts last, so they can be placed first, and the lines can leave room for them.

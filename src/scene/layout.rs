@@ -18,6 +18,7 @@ mod lanes;
 mod map;
 mod shapes;
 pub(super) mod slide;
+mod zones;
 
 use std::hash::Hash;
 use std::rc::Rc;
@@ -28,7 +29,7 @@ use crate::sim::{CompactSort, NodeId, SortedMap};
 
 use super::hasher::ChangeHasher;
 use super::nodes::glyph;
-use super::output::geometry::{Point, bezier, bounding_box, clamp, segment_distance};
+use super::output::geometry::{Point, bezier, bounding_box, clamp, cross, segment_distance};
 pub use crate::scenario::Layout as LayoutKind;
 
 pub(super) use bodies::Form;
@@ -83,7 +84,7 @@ impl Aspect {
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlanGroup {
     pub template: u32,
-    /// The tier's heading. A tier uses the first non-empty title among its groups.
+    /// The caption of the group where it is drawn as one shape.
     pub title: Rc<str>,
     /// The tier, counted in the direction of requests.
     pub tier: u32,
@@ -148,15 +149,13 @@ const MAX_COLUMN_LEN: usize = 10;
 const MAX_TALL_ROW_LEN: usize = 8;
 /// Links are routed around nodes only up to this many nodes, because routing is quadratic.
 const MAX_ROUTED_NODES: usize = 150;
+const MIN_BEND: f32 = 46.0;
 /// The distance between columns, and between the parts of a wrapped column.
 const COLUMN_GAP: f32 = 190.0;
 const SUBCOLUMN_GAP: f32 = 66.0;
 
 /// The number in the slot of a departed node.
 const DEPARTED: u32 = u32::MAX;
-
-/// The distance from the headings to the topmost nodes.
-const HEADING_OFFSET: f32 = 58.0;
 
 /// Maps a column and a slot index to a position.
 type PositionFn = Box<dyn Fn(usize, usize) -> Point>;
@@ -172,7 +171,6 @@ struct Slot {
 #[derive(Clone, Debug)]
 struct Column {
     tier: u32,
-    title: Rc<str>,
     slots: Vec<Slot>,
     /// The initial number of slots. It alone determines the spacing, which therefore never changes.
     initial_len: usize,
@@ -186,7 +184,7 @@ pub struct Heading {
     pub at: Point,
 }
 
-/// The computed positions of nodes, headings and zones.
+/// The computed positions of nodes and zones.
 #[derive(Clone, Debug, Default)]
 pub struct Layout {
     kind: LayoutKind,
@@ -201,13 +199,14 @@ pub struct Layout {
     /// The first member of each stacked node's group, which stands for all of them. A stacked group with one
     /// member is drawn as that node.
     anchors: SortedMap<NodeId, NodeId>,
-    headings: Vec<Heading>,
     /// The slot positions of the force-directed layout. Once computed, they do not change.
     force_positions: Vec<Point>,
     map_areas: Vec<MapArea>,
     lanes: Vec<lanes::Lane>,
     /// The bend of each link that would otherwise pass through a node, keyed by its endpoints.
     pub(super) bends: SortedMap<(NodeId, NodeId), f32>,
+    /// Whether any links cross, bend or join peers.
+    pub(super) has_mesh: bool,
     bounds: Option<(Point, Point)>,
     footprints: Vec<Footprint>,
     /// The offsets between nodes, in sums of their radii, of which one is the shortest however the axes are scaled.
@@ -229,8 +228,9 @@ impl Layout {
     pub(super) fn id_limit(&self) -> u32 {
         self.positions.iter().rposition(Option::is_some).map_or(0, |last| last as u32 + 1)
     }
+    /// Returns the headings that the canvas draws, which are none: each node carries its own name.
     pub fn headings(&self) -> &[Heading] {
-        &self.headings
+        &[]
     }
     pub fn kind(&self) -> LayoutKind {
         self.kind
@@ -405,7 +405,9 @@ impl Layout {
         for (id, template, node) in unassigned {
             let seat = node.map_or(DEPARTED, |node| self.focus.seat(node));
             let column = match plan.layout {
-                LayoutKind::Map => self.zone_column(node.and_then(|node| self.focus.zone(world, node))),
+                LayoutKind::Map => {
+                    self.column(node.and_then(|node| self.focus.zone(world, node)).map_or(u32::MAX, u32::from))
+                }
                 _ => self.column_of(plan, world, template),
             };
             let start = search_start.or_default((column, template));
@@ -430,13 +432,6 @@ impl Layout {
         if is_first_layout && plan.layout == LayoutKind::Map {
             self.columns.iter_mut().for_each(|column| column.initial_len = column.slots.len());
         }
-    }
-
-    /// Returns the column of a zone. Nodes without a zone share the last column.
-    fn zone_column(&mut self, zone: Option<u16>) -> usize {
-        let tier = zone.map_or(u32::MAX, u32::from);
-        let existing = self.columns.iter().position(|column| column.tier == tier);
-        existing.unwrap_or_else(|| self.add_column(tier, Rc::from("")))
     }
 
     /// Creates the initial slots, in the order of the plan.
@@ -489,31 +484,24 @@ impl Layout {
             LayoutKind::Grid | LayoutKind::Force | LayoutKind::Map => 0,
             LayoutKind::Tiers | LayoutKind::Rows | LayoutKind::Ring => group.map_or(u32::MAX, |group| group.tier),
         };
+        self.column(tier)
+    }
+
+    /// Returns the column of a tier, or on a map of a zone. A new one is appended, because slots refer to their indices.
+    fn column(&mut self, tier: u32) -> usize {
         if let Some(index) = self.columns.iter().position(|column| column.tier == tier) {
             return index;
         }
-        let title = plan
-            .groups
-            .iter()
-            .filter(|group| group.tier == tier && !group.title.is_empty() && !self.focus.hides(group.template))
-            .min_by_key(|group| group.row)
-            .map_or_else(|| Rc::from(""), |group| self.focus.heading(plan, group));
-        self.add_column(tier, title)
-    }
-
-    /// Appends a column. Indices are stable because slots refer to them, and the tier determines the display order.
-    fn add_column(&mut self, tier: u32, title: Rc<str>) -> usize {
-        self.columns.push(Column { tier, title, slots: Vec::new(), initial_len: 0 });
+        self.columns.push(Column { tier, slots: Vec::new(), initial_len: 0 });
         self.columns.len() - 1
     }
 
     fn arrange(&mut self, plan: &Plan, world: &World, aspect: Aspect) {
         let is_tall = aspect == Aspect::Tall;
-        self.headings.clear();
         self.map_areas.clear();
         let positions = match plan.layout {
-            LayoutKind::Tiers => self.layout_tiers(world, aspect, is_tall),
-            LayoutKind::Rows => self.layout_tiers(world, aspect, true),
+            LayoutKind::Tiers => self.layout_tiers(aspect, is_tall),
+            LayoutKind::Rows => self.layout_tiers(aspect, true),
             LayoutKind::Ring => self.layout_rings(aspect),
             LayoutKind::Grid => self.layout_grid(),
             LayoutKind::Force => self.layout_force(world, is_tall),
@@ -521,12 +509,6 @@ impl Layout {
         };
         self.bounds = None;
         let in_lanes = self.layout_lanes(world, aspect);
-        let is_single = |column: &Column| column.slots.iter().filter(|slot| slot.number != Some(DEPARTED)).count() <= 1;
-        // A stack's label would repeat its heading, and so would the names of a step's single nodes.
-        let are_single = self.focus.respaces && self.columns.iter().all(is_single);
-        if !plan.positions.is_empty() || !self.focus.stacked.is_empty() || are_single || self.has_lanes() {
-            self.headings.clear();
-        }
         let centers = self.focus.group_centers(plan);
         for (id, node) in world.nodes() {
             if self.positions.len() <= id.0 as usize {
@@ -567,7 +549,7 @@ impl Layout {
     }
 
     /// Lays out tiers as columns from left to right, or as rows from top to bottom, with evenly spaced members.
-    fn layout_tiers(&mut self, world: &World, aspect: Aspect, is_tall: bool) -> PositionFn {
+    fn layout_tiers(&self, aspect: Aspect, is_tall: bool) -> PositionFn {
         struct Tier {
             offset: f32,
             /// The number of slots after which the tier wraps.
@@ -589,7 +571,6 @@ impl Layout {
             Aspect::Wide => (560.0, 78.0, 190.0, column_gap(order.len()), SUBCOLUMN_GAP, MAX_COLUMN_LEN),
         };
         let mut at = 0.0;
-        let mut top = f32::MAX;
         for index in order.values() {
             let column = &self.columns[*index];
             let initial_len = column.initial_len.max(1);
@@ -616,23 +597,7 @@ impl Layout {
             let start = -pitch * (rows as f32 - 1.0) * 0.5;
             tiers[*index] =
                 Tier { offset: at, rows: if parts > 1 { rows } else { wrap_at.max(rows) }, pitch, start, wrap_gap };
-            top = top.min(start);
             at += gap + wrap_gap * (parts as f32 - 1.0);
-        }
-        if aspect == Aspect::Wide && !is_tall {
-            let mut is_occupied = vec![false; self.columns.len()];
-            for (column, _) in world.nodes().filter_map(|(id, _)| self.slots[id.0 as usize]) {
-                is_occupied[column as usize] = true;
-            }
-            for index in order.values() {
-                let (column, tier) = (&self.columns[*index], &tiers[*index]);
-                if column.title.is_empty() || !is_occupied[*index] {
-                    continue;
-                }
-                let middle = tier.wrap_gap * (column.initial_len.max(1).div_ceil(tier.rows) as f32 - 1.0) * 0.5;
-                let at = Point::new(tier.offset + middle, top - HEADING_OFFSET);
-                self.headings.push(Heading { title: column.title.clone(), at });
-            }
         }
         Box::new(move |column, slot| {
             let tier = &tiers[column];
@@ -655,11 +620,19 @@ impl Layout {
         let links = world.nodes().flat_map(|(id, node)| node.links.iter().map(move |link| (id, link.to)));
         let ends = links.map(|(a, b)| (self.anchor(a), self.anchor(b))).filter(|(a, b)| a != b);
         let pairs: SortedMap<(NodeId, NodeId), ()> = ends.map(|(a, b)| ((a.min(b), a.max(b)), ())).collect();
+        let mut segments = Vec::new();
+        self.has_mesh = false;
         for &(a, b) in pairs.keys() {
             let Some((from, to)) = self.position(a).zip(self.position(b)) else { continue };
             if let Some(bend) = best_bend(&nodes, (a, from), (b, to)) {
                 self.bends.insert((a, b), bend);
+            } else if self.tiers_between(a, b) == Some(0) {
+                // The gap between the cards of a tier has no room for a message.
+                self.bends.insert((a, b), -MIN_BEND);
             }
+            self.has_mesh |= !self.bends.is_empty() || world.group_index(a) == world.group_index(b);
+            self.has_mesh = self.has_mesh || segments.iter().any(|other| cross([from, to], *other));
+            segments.push([from, to]);
         }
     }
 }
@@ -682,7 +655,7 @@ fn best_bend(nodes: &[(NodeId, Point, f32)], (a, from): (NodeId, Point), (b, to)
         return None;
     }
     // Try increasing bends, alternating between the sides.
-    let candidates = [-46.0, 46.0, -62.0, 62.0, -84.0, 84.0, -112.0, 112.0];
+    let candidates = [-MIN_BEND, MIN_BEND, -62.0, 62.0, -84.0, 84.0, -112.0, 112.0];
     let best = candidates.into_iter().min_by_key(|bend| obstacle_count(*bend))?;
     Some(best)
 }

@@ -131,7 +131,8 @@ fn draw_node_state(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Nod
     }
     if shows_star && node.status == Status::Up && !badge.is_some_and(|badge| badge.no_star) && node.appearance().star {
         let (_, h) = scene.half_size(sprite);
-        glyph::draw_star(layer, Point::new(sprite.at.x, sprite.at.y - h - 3.0 * scene.scale), 10.0 * scene.scale);
+        let lift = if sprite.card.is_some() { 6.0 } else { 3.0 };
+        glyph::draw_star(layer, Point::new(sprite.at.x, sprite.at.y - h - lift * scene.scale), 10.0 * scene.scale);
     }
 }
 

@@ -216,9 +216,8 @@ impl View {
     pub fn height_wanted(&self, layout: &Layout) -> f32 {
         let Some((min, max)) = layout.bounds() else { return self.height };
         let unbounded = View { width: self.width, height: 1e6, ..View::default() };
-        let top_margin = layout.headings().first().map_or(NODE_RADIUS, |heading| min.y - heading.at.y);
-        let world_height = max.y - min.y + top_margin + NODE_RADIUS;
-        world_height * unbounded.fitted_camera(layout).zoom + HEADING_HEIGHT + 4.0 + LABEL_HEIGHT
+        let world_height = max.y - min.y + NODE_RADIUS + NODE_RADIUS;
+        world_height * unbounded.fitted_camera(layout).zoom + TOP_MARGIN + LABEL_HEIGHT
     }
 
     fn clamp_camera(&mut self, layout: &Layout) {
@@ -231,8 +230,8 @@ impl View {
 
 /// The radius of a node with its arcs and rings, in world units. See [`super::nodes::glyph::radius`].
 const NODE_RADIUS: f32 = 40.0;
-/// The height of a heading, in pixels.
-const HEADING_HEIGHT: f32 = 12.0;
+/// The room for a star above the topmost node, in pixels.
+const TOP_MARGIN: f32 = 16.0;
 /// The height of a node's name and status line, in pixels.
 const LABEL_HEIGHT: f32 = 36.0;
 

@@ -45,6 +45,17 @@ impl Zones {
         Zones { zones, delays }
     }
 
+    /// Returns "zone A" for the zone `north-a`, if no other zone has that letter. Any other name stays as it is.
+    pub(crate) fn title(&self, name: &str) -> String {
+        let suffix = &name[name.rfind('-').unwrap_or(name.len())..];
+        let alike = self.zones.iter().map(|zone| &*zone.name).filter(|other| other.ends_with(suffix));
+        if suffix.len() == 2 && alike.eq([name]) {
+            tr!("zone {}", suffix[1..].to_ascii_uppercase())
+        } else {
+            name.to_owned()
+        }
+    }
+
     /// Returns the index here of a zone of another table. A zone that is new is added, with no delay to any other.
     pub(super) fn adopt(&mut self, other: &Zones, zone: u16) -> u16 {
         let zone = &other.zones[usize::from(zone)];

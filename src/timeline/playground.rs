@@ -37,9 +37,13 @@ impl Timeline {
             shown.map_or(group.node_prefix(), String::as_str).clone_into(what);
             return action;
         }
-        let names = self.document.display_names_with(&playground.names);
+        let names = self.document.playground_names(playground);
         let shown = |target: &str| {
-            playground.names.get(&target.to_owned()).cloned().unwrap_or_else(|| names.of_node(target).into_owned())
+            playground
+                .names
+                .get(&target.to_owned())
+                .cloned()
+                .unwrap_or_else(|| self.run().world.zones().title(&names.of_node(target)))
         };
         action.map_targets(shown).for_display(&self.document)
     }
@@ -47,7 +51,7 @@ impl Timeline {
 
 pub(super) fn name_as_playground(run: &mut Run) {
     if let Some(playground) = &run.document().playground {
-        let names = run.document().display_names_with(&playground.names);
+        let names = run.document().playground_names(playground);
         run.world.rename(names);
     }
 }

@@ -8,6 +8,7 @@ use crate::player::parts::{Reschedule, SearchSession};
 use crate::scenario::{LessonStep, SimAction};
 use crate::scene::Point;
 use crate::timeline::{BranchId, Cursor};
+use crate::views::ViewKind;
 
 use super::Player;
 
@@ -294,6 +295,14 @@ impl Player {
 
     fn dispatch_view(&mut self, action: ViewAction) {
         self.tools.is_open |= matches!(action, ViewAction::Open(_) | ViewAction::Only(_));
+        // The trace opens at the request that the canvas is about.
+        if action == ViewAction::Open(ViewKind::Trace)
+            && !self.views().contains(&ViewKind::Trace)
+            && self.viewport.selection().message().is_none()
+            && let Some(record) = self.featured_message()
+        {
+            self.viewport.selection().select_message(record);
+        }
         if let Some(change) = self.views.apply(action, &self.timeline, self.viewport.selection(), &mut self.notices) {
             self.reschedule(&change);
         }

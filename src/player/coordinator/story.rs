@@ -207,6 +207,13 @@ impl Player {
         self.experiment_story().filter(|_| self.has_outcome())
     }
 
+    /// Returns a message of the followed request or of the step's result: one that was lost, or else the first.
+    pub(super) fn featured_message(&self) -> Option<RecordId> {
+        let hops = &self.narrator.request.as_ref().or(self.result_story())?.hops;
+        let sent = &hops[..hops.partition_point(|hop| hop.sent <= self.timeline.now())];
+        Some(sent.iter().find(|hop| hop.lost.is_some()).or(sent.first())?.record)
+    }
+
     /// Returns whether the running experiment has a result to skip to.
     pub fn can_skip(&self) -> bool {
         self.experiment_story().is_some() && !self.has_outcome()
@@ -374,7 +381,10 @@ impl Player {
 
     /// Returns the notice that offers to follow the request at a point of the state view, if one is plotted there.
     pub fn offer_to_follow(&self, at: Point) -> Option<Action> {
-        let frame = self.views.latency_frame().filter(|_| !self.is_guided())?;
+        if self.is_guided() && !self.has_tools() {
+            return None;
+        }
+        let frame = self.views.latency_frame()?;
         let panel = self.state_view().into_iter().find(|panel| panel.id == LATENCY_PANEL)?;
         let Widget::Plot(plot) = panel.widget else { return None };
         let distance = |point: &(Time, f64)| frame.point(*point).distance(at);

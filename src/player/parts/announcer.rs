@@ -3,7 +3,7 @@
 use crate::model::Violation;
 use crate::player::action::{Action, Severity};
 use crate::player::queries::properties::causing_message;
-use crate::scenario::{MIN_CHECK_INTERVAL, Property, SkippedAction};
+use crate::scenario::{MIN_CHECK_INTERVAL, Problem, Property, SkippedAction};
 use crate::scene::Target;
 use crate::sim::{Micros, Time, format_time};
 use crate::timeline::Timeline;
@@ -64,7 +64,8 @@ impl Announcer {
         let run = timeline.run();
         self.announce_triggers(timeline, notices);
         for skipped in run.skipped().iter().skip(self.skipped_seen) {
-            let skipped = SkippedAction { action: skipped.action.for_display(timeline.document()), ..skipped.clone() };
+            let reason = Problem::without_choices(&skipped.reason).to_owned();
+            let skipped = SkippedAction { action: timeline.for_display(&skipped.action), reason, ..skipped.clone() };
             notices.push(if skipped.invalid { Severity::Warn } else { Severity::Quiet }, tr!("The action {skipped}"));
         }
         self.skipped_seen = self.skipped_seen.max(run.skipped().len());

@@ -136,9 +136,10 @@ impl Viewport {
     /// Returns the canvas height, in pixels, at which the layout fills the current width.
     pub fn preferred_height(&self) -> f32 {
         const MARGIN: f32 = 40.0;
-        let Some((min, max)) = self.layout.bounds().filter(|_| self.layout.is_board()) else {
+        if !self.layout.is_board() {
             return self.view.height_wanted(&self.layout);
-        };
+        }
+        let (min, max) = self.layout.bounds().unwrap_or_default();
         // The plot and a panel take their room in proportion to the canvas.
         if self.view.insets != Insets::default() {
             return self.view.height;

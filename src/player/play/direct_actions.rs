@@ -145,10 +145,11 @@ fn zone_action(world: &World, node: &Node) -> Option<MenuEntry> {
         return None;
     }
     let is_down = servers().filter(|other| other.zone == node.zone).all(|other| other.status == Status::Crashed);
+    let title = world.zones().title(&zone);
     let (label, action) = if is_down {
-        (tr!("Restart all of {zone}"), SimAction::Restart { node: zone })
+        (tr!("Restart all of {zone}", zone = title), SimAction::Restart { node: zone })
     } else {
-        (tr!("Take {zone} down"), SimAction::Kill { node: zone, disk: false })
+        (tr!("Take {zone} down", zone = title), SimAction::Kill { node: zone, disk: false })
     };
     Some(MenuEntry { group: String::new(), label, key: None, action: Action::Act(action), idle: None })
 }

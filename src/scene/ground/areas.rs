@@ -102,8 +102,27 @@ fn largest_body(scene: &Scene) -> Point {
     cards.fold(Point::new(radius, radius), |size, card| Point::new(size.x.max(card.x), size.y.max(card.y)))
 }
 
+fn zones_of_board(scene: &Scene) -> Vec<Area> {
+    let mut areas = Vec::new();
+    for (index, zone) in (0..).map_while(|index| Some((index, scene.world.zones().get(index)?))) {
+        let members = scene.shapes().filter(|(id, ..)| scene.layout.zone_of(scene.world, *id) == Some(index));
+        let corners = members.map(|(.., sprite)| scene.body(sprite)).flat_map(|body| [body.min, body.max]);
+        let Some((min, max)) = bounding_box(corners) else { continue };
+        let bounds = BoundingBox { min: min.offset(-GAP, -2.5 * GAP, 1.0), max: max.offset(GAP, GAP, 1.0) };
+        let name = scene.world.zones().title(&zone.name).into();
+        areas.push(Area { name, is_minor: false, centers: bounds, bounds, is_inner: true });
+    }
+    areas
+}
+
 /// Returns the boxes of the regions, and then those of their zones. Neighbors that would overlap share the room.
 pub(super) fn measure(scene: &Scene) -> Vec<Area> {
+    if scene.layout.has_zone_boxes() {
+        return zones_of_board(scene);
+    }
+    if !scene.layout.focus().columns.is_empty() {
+        return Vec::new();
+    }
     let mut areas: Vec<Area> = scene.layout.map_areas().iter().filter_map(|area| Area::around(scene, area)).collect();
     areas.extend(scene.layout.lanes().iter().map(|lane| Area::of_lane(scene, &lane.region, lane.corners)));
     for index in 0..areas.len() {

@@ -69,15 +69,19 @@ pub(super) fn draw_body(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node:
             Status::Up if has_hue || scene.layout.shows_subject(node.template) => (tint, Pen::new(color, 1.5)),
             Status::Up => (tint, Pen::new(ColorRole::Line, 1.25)),
             Status::Starting => (ColorRole::Paper, Pen::new(color, 2.0).dash(Dash::Dotted)),
-            Status::Paused | Status::Crashed => {
-                (ColorRole::DownFill, Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed))
-            }
+            Status::Paused => (tint, Pen::new(ColorRole::Warn, 2.0)),
+            Status::Crashed => (ColorRole::DownFill, Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed)),
         };
         glyph::draw_card(layer, sprite, half, 0.0, Some(fill), pen);
-        if status == Status::Crashed {
+        if matches!(status, Status::Crashed | Status::Paused) {
             let at = sprite.at.offset(half.x, half.y, -1.0);
             layer.circle(at, 9.5, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Warn, 1.5)));
-            layer.cross(at, 4.0, Pen::new(ColorRole::Warn, 2.25));
+            if status == Status::Crashed {
+                return layer.cross(at, 4.0, Pen::new(ColorRole::Warn, 2.25));
+            }
+            for left in [-4.0, 1.0] {
+                layer.rect(at.offset(left, -4.5, 1.0), (3.0, 9.0), 0.0, Some(ColorRole::Warn), None);
+            }
         }
         return;
     }

@@ -1,8 +1,9 @@
 //! The links between cards, as bands with a lane for each direction.
 
+use crate::model::Family;
 use crate::scene::context::Scene;
 use crate::scene::layout::LayoutKind;
-use crate::scene::output::geometry::Point;
+use crate::scene::output::geometry::{Point, cross, side};
 use crate::scene::output::layer::{Dash, Layer, Pen};
 use crate::scene::output::theme::ColorRole;
 use crate::sim::{CompactSort, NodeId};
@@ -12,15 +13,15 @@ use super::links::{DrawnLink, is_ejected};
 const ROAD: ColorRole = ColorRole::SeriesFill(7);
 
 impl Scene<'_> {
-    /// Returns whether a link is drawn as a band. Links among peers and around other nodes are lines.
+    /// Returns whether a link is drawn as a band. Links to a supervisor, among peers and around other nodes are
+    /// lines. Only a board has the order in which a mesh can be one band.
     pub fn is_road(&self, a: NodeId, b: NodeId) -> bool {
+        let serves =
+            |id| self.sprite(id).is_some_and(|sprite| sprite.card.is_some() && sprite.family != Family::Control);
         if self.layout.is_board() {
-            return self.layout.joins_tiers(a, b);
+            return self.layout.tiers_between(a, b) == Some(1);
         }
-        [a, b].into_iter().all(|id| self.sprite(id).is_some_and(|sprite| sprite.card.is_some()))
-            && self.layout.kind() == LayoutKind::Tiers
-            && self.world.group_index(a) != self.world.group_index(b)
-            && self.layout.bend(a, b) == 0.0
+        serves(a) && serves(b) && self.layout.kind() == LayoutKind::Tiers && !self.layout.has_mesh
     }
 }
 
@@ -34,35 +35,23 @@ pub(super) fn pen(scene: &Scene, link_count: usize) -> Pen {
 pub(super) fn draw(scene: &Scene, layer: &mut Layer, links: &[DrawnLink]) {
     let roads = links.iter().filter(|link| scene.is_road(link.from, link.to) && link.cut != [true; 2]);
     let (ejected, open): (Vec<_>, Vec<_>) = roads.partition(|link| is_ejected(scene, link));
+    let ends = |link: &DrawnLink| [link.path.from, link.path.to];
     let mut bands: Vec<Vec<&DrawnLink>> = Vec::new();
     for link in open {
         layer.path(&link.path, pen(scene, links.len()));
-        let crossed = bands.extract_if(.., |band| band.iter().any(|other| cross(link, other)));
+        let crossed = bands.extract_if(.., |band| band.iter().any(|other| cross(ends(link), ends(other))));
         let merged = crossed.flatten().chain([link]).collect();
         bands.push(merged);
     }
     for band in bands.iter().filter(|band| band.len() > 1) {
-        let ends = band.iter().flat_map(|link| [link.path.from, link.path.to]);
-        layer.polygon(convex_hull(ends.collect()), Some(ROAD), None);
+        layer.polygon(convex_hull(band.iter().flat_map(|link| ends(link)).collect()), Some(ROAD), None);
         for link in band {
-            layer.path(&link.path, Pen::new(ColorRole::Paper, 1.0));
+            layer.path(&link.path, Pen::new(ColorRole::Line, 1.0).alpha(50));
         }
     }
     for link in ejected {
         layer.path(&link.path, Pen::new(ColorRole::Line, 1.25).dash(Dash::Dotted));
     }
-}
-
-/// Returns a number whose sign says on which side of the line from `a` to `b` a point lies.
-fn side(a: Point, b: Point, point: Point) -> f32 {
-    (b.x - a.x) * (point.y - a.y) - (b.y - a.y) * (point.x - a.x)
-}
-
-fn cross(a: &DrawnLink, b: &DrawnLink) -> bool {
-    let separates = |own: &DrawnLink, other: &DrawnLink| {
-        side(own.path.from, own.path.to, other.path.from) * side(own.path.from, own.path.to, other.path.to) < 0.0
-    };
-    separates(a, b) && separates(b, a)
 }
 
 /// Andrew's monotone chain algorithm.

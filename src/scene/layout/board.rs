@@ -7,10 +7,11 @@ use crate::model::World;
 use crate::scene::hasher::ChangeHasher;
 use crate::scene::nodes::station::{LINE_HEIGHT, TWO_LINES};
 use crate::scene::output::geometry::{Point, clamp};
-use crate::scene::view::View;
+use crate::scene::view::{PHONE_WIDTH, View};
 use crate::sim::{CompactSort, NodeId, SortedMap};
 
 use super::bodies::{Body, Form, NameWidth};
+use super::zones::ZoneLanes;
 use super::{Layout, LayoutKind, Plan};
 
 /// The length of a link, in pixels: the least between columns and between rows, what motion needs, and the most.
@@ -21,6 +22,8 @@ const MAX_GAP: f32 = 280.0;
 /// The least and the most room between the nodes of a tier.
 const MIN_SPACE: f32 = 3.0;
 const MAX_SPACE: f32 = 44.0;
+/// The room for the edges and the title of a zone.
+const ZONE_GAP: f32 = 20.0;
 /// A tier that has no room wraps into up to this many lines.
 const MAX_LINES: f32 = 4.0;
 /// Groups that a document places this near each other share a tier, in its units.
@@ -32,6 +35,8 @@ pub(super) struct Board {
     pub key: u64,
     pub is_in_rows: bool,
     shows_subject: bool,
+    /// Whether there is room for a lane per zone.
+    has_zone_boxes: bool,
     /// The center of each group's column before any tier wraps. It is empty if there is no board.
     homes: SortedMap<u32, f32>,
     /// The tier of each shape.
@@ -39,9 +44,10 @@ pub(super) struct Board {
 }
 
 /// A column or a row. In its sizes, x runs along the requests' path and y across it.
-struct Tier {
+pub(super) struct Tier {
     groups: Vec<u32>,
-    nodes: Vec<NodeId>,
+    /// Ordered by zone.
+    pub nodes: Vec<NodeId>,
     min: Point,
     max: Point,
 }
@@ -51,6 +57,10 @@ impl Tier {
         let per_line = libm::floorf((across + MIN_SPACE) / (self.min.y + MIN_SPACE));
         libm::ceilf(self.nodes.len().max(1) as f32 / per_line)
     }
+}
+
+fn from_middle(index: f32, count: usize) -> f32 {
+    index - 0.5 * (count as f32 - 1.0)
 }
 
 /// Divides a length among tiers, given the least and the most that each takes. Returns each center and size.
@@ -88,10 +98,13 @@ impl Layout {
         if self.board.is_in_rows { (ROW_STRETCH * at.y, at.x) } else { (at.x, at.y) }
     }
 
-    /// Returns whether a link joins neighboring tiers of the board.
-    pub(in crate::scene) fn joins_tiers(&self, a: NodeId, b: NodeId) -> bool {
-        let tier = |id| self.board.tiers.get(&self.anchor(id));
-        tier(a).zip(tier(b)).is_some_and(|(a, b)| a.abs_diff(*b) == 1)
+    /// Returns how many tiers of the board two nodes are apart.
+    pub(in crate::scene) fn tiers_between(&self, a: NodeId, b: NodeId) -> Option<usize> {
+        Some(self.board.tiers.get(&self.anchor(a))?.abs_diff(*self.board.tiers.get(&self.anchor(b))?))
+    }
+
+    pub(in crate::scene) fn has_zone_boxes(&self) -> bool {
+        self.board.has_zone_boxes
     }
 
     /// Returns the unit vector along which requests cross the board.
@@ -218,6 +231,7 @@ impl Layout {
                 tier.max = larger(tier.max, self.turned(max));
                 tier.nodes.extend(world.members(group as usize).iter().filter(|id| self.anchor(**id) == **id));
             }
+            tier.nodes.compact_sort_by_key(|id| self.zone_of(world, *id));
             tiers.push(tier);
         }
         tiers
@@ -226,7 +240,9 @@ impl Layout {
     fn arrange_board(&mut self, plan: &Plan, world: &World, canvas: Point) -> Option<()> {
         let widths = Vec::from_iter(self.tiers(plan, world).iter().map(|tier| (tier.min.x, tier.max.x)));
         let homes = divide(canvas.x, &widths, MIN_COLUMN_GAP);
-        self.board.is_in_rows = homes.is_none();
+        // On a phone, an architecture that grows would have to turn later.
+        let is_upright = canvas.x < PHONE_WIDTH && canvas.y > 0.7 * canvas.x;
+        self.board.is_in_rows = homes.is_none() || is_upright && world.has_calls();
         let room = self.turned(canvas);
         let tiers = self.tiers(plan, world);
         let mut sizes = Vec::new();
@@ -244,13 +260,23 @@ impl Layout {
         self.bodies.clear();
         self.cards.fitted_zoom = 1.0;
         self.bounds = None;
+        let seat_pitch = |lanes: &ZoneLanes| (room.y - lanes.lane_count as f32 * ZONE_GAP) / lanes.seat_count as f32;
+        let lanes = self.zone_lanes(world, &tiers).filter(|lanes| {
+            self.focus.frames.is_empty() && tiers.iter().all(|tier| tier.min.y + MIN_SPACE <= seat_pitch(lanes))
+        });
+        let widest = tiers.iter().map(|tier| tier.max.y).fold(0.0, f32::max);
+        self.board.has_zone_boxes = lanes.is_some();
         for (index, (tier, (center, size))) in tiers.iter().zip(places).enumerate() {
             let lines = tier.lines(room.y);
             let per_line = tier.nodes.len().div_ceil(lines as usize).max(1);
-            let pitch = Point::new(
+            let mut pitch = Point::new(
                 (size + MIN_SPACE) / lines,
                 ((room.y + MIN_SPACE) / per_line as f32).min(tier.max.y + MAX_SPACE),
             );
+            let lanes = lanes.as_ref().filter(|lanes| tier.nodes.iter().all(|id| lanes.places.contains_key(id)));
+            if let Some(lanes) = lanes {
+                pitch.y = seat_pitch(lanes).min(widest + ZONE_GAP);
+            }
             let space = clamp(0.15 * (pitch.y - tier.min.y), MIN_SPACE, MAX_SPACE);
             let cell = self.turned(Point::new(pitch.x - MIN_SPACE, pitch.y - space));
             for &group in &tier.groups {
@@ -262,8 +288,14 @@ impl Layout {
                 self.bodies.insert(group, Body { form, half_size });
             }
             for (seat, &id) in tier.nodes.iter().enumerate() {
-                let along = center + pitch.x * ((seat / per_line) as f32 - 0.5 * (lines - 1.0));
-                let across = pitch.y * ((seat % per_line) as f32 - 0.5 * (per_line as f32 - 1.0));
+                let along = center + pitch.x * from_middle((seat / per_line) as f32, lines as usize);
+                let mut across = pitch.y * from_middle((seat % per_line) as f32, per_line);
+                if let Some(lanes) = lanes
+                    && let Some(&(lane, seat)) = lanes.places.get(&id)
+                {
+                    across = pitch.y * from_middle(seat, lanes.seat_count)
+                        + ZONE_GAP * from_middle(lane as f32, lanes.lane_count);
+                }
                 let at = match plan.moved_position(id, world) {
                     Some((x, y)) => Point::new(
                         clamp(*x, -0.5 * canvas.x, 0.5 * canvas.x),

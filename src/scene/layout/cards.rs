@@ -19,7 +19,7 @@ const STATION_SIZES: [(f32, f32); 6] =
 const PLAIN_WIDTH: f32 = 110.0;
 /// Such a body takes at most this share of the width, and leaves this many pixels of its links.
 const MAX_STATION_SHARE: f32 = 0.32;
-const MIN_STATION_LINK: f32 = 32.0;
+const MIN_STATION_LINK: f32 = 52.0;
 /// The widest phone, and the widest other card on a canvas with phones.
 const MAX_PHONE_WIDTH: f32 = 172.0;
 const MAX_BOX_BESIDE_PHONES: f32 = 140.0;

@@ -20,7 +20,6 @@ impl Layout {
         self.positions.clear();
         self.slots.clear();
         self.columns.clear();
-        self.headings.clear();
         self.map_areas.clear();
         self.lanes.clear();
         let columns = self.members_of_columns(world);

@@ -196,7 +196,7 @@ impl Reach {
             // A low body has its status below it.
             let is_low = 2.0 * half.y < crate::scene::nodes::station::THREE_LINES
                 && !footprint.template.is_some_and(|group| layout.shows_subject(group));
-            let below = if is_low { margin.max(font.height(false) + 3.0) } else { margin };
+            let below = if is_low { margin.max(font.height(false) + 7.0) } else { margin };
             return Reach { side: half.x + margin, up: half.y + margin + CARD_MARGIN, down: half.y + below };
         }
         let body = (footprint.radius + ARC_REACH) * glyph;

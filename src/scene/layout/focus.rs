@@ -1,12 +1,10 @@
 //! Hidden and stacked groups, with which a lesson shows only the part of a system that it is about.
 
-use std::rc::Rc;
-
 use crate::model::{Node, World};
 use crate::scenario::{Run, StoryFrame};
 use crate::sim::{CompactSort, NodeId, SortedMap};
 
-use super::{COLUMN_GAP, Plan, PlanGroup};
+use super::{COLUMN_GAP, Plan};
 
 /// The groups that the layout leaves out or merges, by template. Hiding takes precedence.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -93,18 +91,6 @@ impl Focus {
     /// Returns the number of a node's slot within its group.
     pub(super) fn seat(&self, node: &Node) -> u32 {
         if self.stacks(node.template) { 0 } else { node.seat }
-    }
-
-    /// Returns the heading that a group gives its tier. A title that lists the groups that share it, such as
-    /// `Raft/CRDT`, loses the parts of the hidden ones.
-    pub(super) fn heading(&self, plan: &Plan, group: &PlanGroup) -> Rc<str> {
-        let sharing = plan.groups.iter().filter(|other| other.tier == group.tier && other.title == group.title);
-        let parts = group.title.split('/');
-        if parts.clone().count() != sharing.clone().count() {
-            return group.title.clone();
-        }
-        let visible = parts.zip(sharing).filter(|(_, group)| !self.hides(group.template));
-        visible.map(|(part, _)| part).collect::<Vec<_>>().join("/").into()
     }
 
     /// Returns the zone in which a map draws a node. A stack that spans several zones is in none of them.

@@ -17,17 +17,16 @@ const HANDLE_RADIUS: f32 = 8.0;
 /// Draws the links that are calls as arrows.
 pub(in crate::scene) fn draw_call_arrows(scene: &Scene, layer: &mut Layer, labels: &[BoundingBox]) {
     let world = scene.world;
-    for (id, node) in world.nodes().filter(|_| scene.is_detailed) {
-        let is_called =
-            |to: &NodeId| world.node(*to).is_some_and(|to| has_call(world.templates(), node.template, to.template));
-        for path in node
-            .links
-            .iter()
-            .map(|link| link.to)
-            .filter(is_called)
-            .filter(|to| scene.view.designing || !scene.is_road(id, *to))
-            .filter_map(|to| scene.path(id, to))
-        {
+    if !scene.is_detailed {
+        return;
+    }
+    for (id, node) in world.nodes() {
+        for callee in node.links.iter().filter_map(|link| world.node(link.to)) {
+            let is_road = !scene.view.designing && scene.is_road(id, callee.id);
+            if is_road || !has_call(world.templates(), node.template, callee.template) {
+                continue;
+            }
+            let Some(path) = scene.path(id, callee.id) else { continue };
             // Queues and names surround the nodes, so the arrowhead is drawn along the line.
             let is_clear =
                 |t: &f32| !labels.iter().any(|label| label.overlaps(&BoundingBox::around(path.at(*t).0, 8.0)));

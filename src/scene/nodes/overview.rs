@@ -5,8 +5,7 @@ use super::collapsed::{CollapsedGroup, CollapsedGroups, MIN_SPACING};
 use super::glyph;
 use super::labels::{NAME_SIZE, STATUS_SIZE};
 use crate::scene::context::Scene;
-use crate::scene::output::geometry::Point;
-use crate::scene::output::layer::{Anchor, Dash, Layer, Pen, Text};
+use crate::scene::output::layer::{Dash, Layer, Pen, Text};
 use crate::scene::output::text::shorten;
 use crate::scene::output::theme::ColorRole;
 use crate::scene::traffic::flows::TrafficMatrix;
@@ -99,14 +98,6 @@ fn round_rate(rate: f32) -> u64 {
 
 /// Draws a line of text below a shape.
 fn draw_label(layer: &mut Layer, group: &CollapsedGroup, line: usize, text: String, color: ColorRole) {
-    layer.texts.push(Text {
-        at: Point::new(group.center.x, group.center.y + 38.0 + line as f32 * 14.0),
-        text,
-        size: if line == 0 { NAME_SIZE } else { STATUS_SIZE },
-        weight: 400,
-        ink: color,
-        alpha: 255,
-        anchor: Anchor::Middle,
-        halo: true,
-    });
+    let at = group.center.offset(0.0, 1.0, 38.0 + line as f32 * 14.0);
+    layer.texts.push(Text { size: if line == 0 { NAME_SIZE } else { STATUS_SIZE }, ..Text::label(at, text, color) });
 }

@@ -78,18 +78,11 @@ impl Stack {
             let at = sprite.at.offset(1.0, -1.0, LAYER_OFFSET * scene.scale * step as f32);
             let width = if step == 0 { width } else { width * 0.6 };
             let (fill, pen) = match step < running_depth {
+                true if sprite.card.is_some() => (ColorRole::Paper, Pen::new(ColorRole::Line, 1.25)),
                 true => (ColorRole::FamilyFill(sprite.family), Pen::new(color, width)),
                 false => (ColorRole::DownFill, Pen::new(ColorRole::Line, width).dash(Dash::Dashed)),
             };
             match sprite.card {
-                Some(half) if step < running_depth => glyph::draw_card(
-                    layer,
-                    &Sprite { at, ..*sprite },
-                    half,
-                    0.0,
-                    Some(ColorRole::Paper),
-                    Pen::new(ColorRole::Line, 1.25),
-                ),
                 Some(half) => glyph::draw_card(layer, &Sprite { at, ..*sprite }, half, 0.0, Some(fill), pen),
                 None => glyph::draw(layer, sprite.glyph, at, scene.scale, 0.0, Some(fill), Some(pen)),
             }

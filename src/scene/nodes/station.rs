@@ -16,7 +16,7 @@ use crate::scene::output::placer::TextPlacer;
 use crate::scene::output::text::{abbreviate, bold_factor, split_name, text_width};
 use crate::scene::output::theme::ColorRole;
 use crate::scene::traffic::journeys::ON_TIME;
-use crate::scene::traffic::messages::progress;
+use crate::scene::traffic::messages::{colors, progress};
 
 const PADDING: f32 = 7.0;
 /// From this height on, the name has a line above the slots, and from that one on, the status has a line below them.
@@ -100,17 +100,17 @@ impl<'a> Station<'a> {
         let half = sprite.card?;
         let slots = ((2.0 * (half.x - PADDING) / PITCH) as usize).min(node.queue_capacity() as usize).min(MAX_SLOTS);
         let width = slots as f32 * PITCH;
-        let min = sprite.at.offset(-0.5 * width, half.y + 0.5, 1.0);
+        let min = sprite.at.offset(-0.5 * width, half.y - 3.5, 1.0);
         let max = min.offset(width, PITCH, 1.0);
-        if !placer.is_free(min, max) {
+        if scene.cards_under(BoundingBox { min, max }).any(|id| id != node.id) {
             return None;
         }
         placer.reserve(min, max);
-        let worker = max.offset(0.8, -0.45, PITCH);
+        let worker = max.offset(0.8, -0.5, PITCH);
         Some(Station {
             node,
             sprite,
-            body: scene.body(sprite),
+            body: BoundingBox { min, max },
             height: PITCH,
             is_wrapped: false,
             is_down: false,
@@ -123,6 +123,8 @@ impl<'a> Station<'a> {
     }
 
     pub fn draw_tray(&self, scene: &Scene, list: &mut DisplayList) {
+        let size = (self.slots as f32 * self.pitch, self.height);
+        list.live.rect(self.body.min, size, 6.0, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Line, 1.0)));
         self.draw_places(&mut list.live);
         self.draw_queue(scene, list);
     }
@@ -175,11 +177,12 @@ impl<'a> Station<'a> {
         }
     }
 
-    /// Marks the corner with the letter of the node's zone, and with the size of a bigger machine.
+    /// Marks the corner with the letter of a zone that has no box, and with the size of a bigger machine.
     fn draw_tags(&self, scene: &Scene, layer: &mut Layer) {
         const RADIUS: f32 = 9.0;
         let mut tags = Vec::new();
         if scene.layout.is_board()
+            && !scene.layout.has_zone_boxes()
             && let Some(index) = scene.layout.focus().zone(scene.world, self.node)
             && let Some(zone) = scene.world.zones().get(index)
             && let Some((_, letter)) = zone.name.rsplit_once('-')
@@ -257,12 +260,12 @@ impl<'a> Station<'a> {
     }
 
     pub fn draw(&self, scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
-        self.draw_status(scene, placer, &mut list.live);
-        if self.is_down {
-            return;
-        }
         if self.is_plain() {
-            return super::queues::draw(scene, placer, list, self.node, self.sprite);
+            super::queues::draw(scene, placer, list, self.node, self.sprite);
+        }
+        self.draw_status(scene, placer, &mut list.live);
+        if self.is_down || self.is_plain() {
+            return;
         }
         self.draw_queue(scene, list);
         if self.workers == self.node.machine.cores {
@@ -272,7 +275,7 @@ impl<'a> Station<'a> {
         }
     }
 
-    /// Draws the value and the status. A low card has its status below it, if that room is free.
+    /// Draws the value and the status. A low card has its status outside, where it cannot be taken for a neighbor's.
     fn draw_status(&self, scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer) {
         let fits = |text: &str| !text.is_empty() && text_width(text, MIN_TEXT_SIZE) < self.room();
         let line = |y: f32, text: &str, color| Text {
@@ -285,17 +288,38 @@ impl<'a> Station<'a> {
         }
         let (long, short, color) = super::status::describe(scene, self.node.id);
         let both = if long.is_empty() || value.is_empty() { value } else { tr!("{} · {}", long, value) };
-        let first_phrase = long.split([',', '·']).next().unwrap_or_default().trim_end();
-        let mut forms = [&both, &long, &short, first_phrase].into_iter();
+        let forms = [&both, &long, &short, super::status::first_phrase(&long)].into_iter();
         if self.height >= THREE_LINES
             && let Some(text) = forms.clone().find(|text| fits(text))
         {
             layer.texts.push(line(self.body.max.y - 6.0, text, color));
         } else if color == ColorRole::WarnText || !scene.layout.is_board() {
-            forms.any(|text| {
-                placer.place(layer, Text { halo: true, ..line(self.body.max.y + LINE_HEIGHT, text, color) })
-            });
+            let BoundingBox { min, max } = self.body;
+            let Point { x, y } = self.sprite.at;
+            let mut places = [
+                (x, max.y + 17.0, Anchor::Middle),
+                (max.x + 8.0, y + 4.0, Anchor::Start),
+                (min.x - 8.0, y + 4.0, Anchor::End),
+                (x, min.y - 9.0, Anchor::Middle),
+            ];
+            if scene.cards_under(BoundingBox::around(Point::new(x, max.y + 24.0), 20.0)).next().is_some() {
+                places.swap(0, 1);
+            }
+            for text in forms.filter(|text| !text.is_empty()) {
+                let label = |(x, y, anchor)| Text { anchor, ..Text::label(Point::new(x, y), text, color) };
+                if places.into_iter().any(|place| placer.place(layer, label(place))) {
+                    return;
+                }
+            }
         }
+    }
+
+    /// Returns the color that a message had on its link.
+    fn color(&self, scene: &Scene, message: &MessageView<Message>, request: Option<RequestId>) -> ColorRole {
+        if scene.narration.norm.is_none() {
+            return colors(scene, [message.from, self.node.id], message.message).0;
+        }
+        scene.request_color(request).unwrap_or(ON_TIME)
     }
 
     /// Draws a message at its place, or on its way there from the end of its link.
@@ -315,12 +339,7 @@ impl<'a> Station<'a> {
         {
             at = scene.in_lane(&path, 1.0).mix(at, scene.glide(message.arrived));
         }
-        list.dots.push(Dot::plain(
-            at,
-            self.dot_radius(),
-            scene.request_color(request).unwrap_or(ON_TIME),
-            message.record,
-        ));
+        list.dots.push(Dot::plain(at, self.dot_radius(), self.color(scene, message, request), message.record));
         list.landed.push(message.record);
     }
 
@@ -387,7 +406,7 @@ impl<'a> Station<'a> {
             let has_queued = scene.narration.is_exact && started > job.message.arrived;
             let at = if has_queued { self.slot(0.0).mix(center, scene.glide(started)) } else { center };
             self.draw_message(scene, list, &job.message, job.request, at);
-            let pen = Pen::new(scene.request_color(job.request).unwrap_or(ON_TIME), 2.25);
+            let pen = Pen::new(self.color(scene, &job.message, job.request), 2.25);
             list.live.items.push(Item::Arc {
                 at: center,
                 radius: self.worker_radius,

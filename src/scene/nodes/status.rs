@@ -27,7 +27,7 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut 
     // Lines that fit their reserved room go first, so that a longer neighbor cannot take it.
     lines.compact_sort_by_key(|(overflows, ..)| *overflows);
     for (_, line, long, short, color) in lines {
-        let first_phrase = long.split([',', '·']).next().unwrap_or_default().trim_end();
+        let first_phrase = first_phrase(&long);
         let text = |form: &str| Text { size: line.size, anchor: line.anchor, ..Text::label(line.at, form, color) };
         let is_placed =
             [&*long, &short, first_phrase].into_iter().any(|form| place(scene, placer, &mut list.live, text(form)));
@@ -37,6 +37,10 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut 
             placer.place_near(&mut list.live, scene.radius(sprite) + 2.0, &label);
         }
     }
+}
+
+pub(super) fn first_phrase(status: &str) -> &str {
+    status.split([',', '·']).next().unwrap_or_default().trim_end()
 }
 
 /// The font size at which a card's status takes as much room as it does in bold, with its margins.

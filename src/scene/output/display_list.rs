@@ -142,7 +142,7 @@ pub(crate) struct ChipPlace {
 pub struct DisplayList {
     /// A hash of the ground layer's inputs. A painter can cache the layer until this changes.
     pub ground_key: u64,
-    /// The static background layer: column headings, links, node bodies and names.
+    /// The static background layer: zones, links, node bodies and names.
     pub ground: Layer,
     /// The per-frame layer: timer arcs, queues, stars, rings, badges, lost messages and status lines.
     pub live: Layer,

@@ -210,3 +210,13 @@ pub fn path_distance(at: Point, from: Point, via: Point, to: Point, tolerance: f
     }
     min_distance
 }
+
+/// Returns a number whose sign says on which side of the line from `a` to `b` a point lies.
+pub(in crate::scene) fn side(a: Point, b: Point, point: Point) -> f32 {
+    (b.x - a.x) * (point.y - a.y) - (b.y - a.y) * (point.x - a.x)
+}
+
+/// Returns whether two segments cross between their ends.
+pub(in crate::scene) fn cross([a, b]: [Point; 2], [c, d]: [Point; 2]) -> bool {
+    side(a, b, c) * side(a, b, d) < 0.0 && side(c, d, a) * side(c, d, b) < 0.0
+}

@@ -61,7 +61,11 @@ impl<'a> Scene<'a> {
 
     /// Returns how far a move that began at a time has come, from 0 to 1.
     pub fn glide(&self, since: Time) -> f32 {
-        if self.view.reduced_motion { 1.0 } else { (self.age(since) / GLIDE_SECONDS).clamp(0.0, 1.0) as f32 }
+        if self.view.reduced_motion || self.view.paused {
+            1.0
+        } else {
+            (self.age(since) / GLIDE_SECONDS).clamp(0.0, 1.0) as f32
+        }
     }
 
     /// Returns the color of a request's age, unless the picture colors messages by their kind.

@@ -64,16 +64,10 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut 
     }
     if labels.len() <= MAX_LABELS {
         for ((_, reason), label) in labels.iter() {
-            // On the board, an inbox is drawn as a queue.
-            let name =
-                if *reason == DropReason::Full && scene.layout.is_board() { "queue full" } else { reason.label() };
-            draw_label(
-                placer,
-                if scene.layout.is_board() { &mut list.over } else { &mut list.live },
-                label,
-                2.0 * radius,
-                &Vocabulary::Metric.standard(name),
-            );
+            // An inbox is drawn as a queue.
+            let name = if *reason == DropReason::Full { "queue full" } else { reason.label() };
+            let layer = if scene.layout.is_board() { &mut list.over } else { &mut list.live };
+            draw_label(placer, layer, label, 2.0 * radius, &Vocabulary::Metric.standard(name));
         }
     }
     if scene.is_detailed && !scene.layout.focus().is_step {

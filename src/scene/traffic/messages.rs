@@ -65,19 +65,8 @@ fn draw_followed(scene: &Scene, list: &mut DisplayList) {
         if !list.cut_links.contains_key(&scene.line_key(hop.from, hop.to)) {
             list.live.path_behind(&path, Pen::new(ink, 2.0).alpha(170), &list.labels);
         }
-        list.dots.push(Dot {
-            x: at.x,
-            y: at.y,
-            dx,
-            dy,
-            radius: FOLLOWED_RADIUS * size,
-            tail: 0.0,
-            ink,
-            hollow: is_reply(hop.message),
-            arrow: hop.progress < 1.0,
-            mark: Mark::None,
-            record: hop.record,
-        });
+        let dot = Dot::plain(at, FOLLOWED_RADIUS * size, ink, hop.record);
+        list.dots.push(Dot { dx, dy, hollow: is_reply(hop.message), arrow: hop.progress < 1.0, ..dot });
     }
 }
 
@@ -221,9 +210,9 @@ fn draw_trip(scene: &Scene, trip: &Trip, path: &Path, is_quiet: bool, list: &mut
     if is_retry && leg.role == MessageRole::Request {
         list.live.circle(at, 1.6 * radius, None, Some(Pen::new(dot.ink, 1.2)));
     }
-    if !is_quiet && !trip.is_held && !scene.is_road(leg.from, leg.to) {
+    if !is_quiet && !trip.is_held {
         dot.arrow = view.paused || view.reduced_motion;
-        if !view.paused && !view.reduced_motion && leg.role != MessageRole::Beat {
+        if !dot.arrow && leg.role != MessageRole::Beat && !scene.is_road(leg.from, leg.to) {
             dot.tail = (trip.progress * path.length()).min(MAX_TAIL_LENGTH * scene.scale.clamp(0.45, 1.3));
         }
     }

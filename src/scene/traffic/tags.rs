@@ -25,7 +25,8 @@ const GAP: f32 = 11.0;
 const DETOUR: f32 = 24.0;
 const CARD_PADDING: f32 = 5.0;
 /// The side and the detour of each place that a label can have.
-const PLACES: [(f32, f32); 4] = [(1.0, 0.0), (-1.0, 0.0), (1.0, DETOUR), (-1.0, DETOUR)];
+const PLACES: [(f32, f32); 6] =
+    [(1.0, 0.0), (-1.0, 0.0), (1.0, DETOUR), (-1.0, DETOUR), (1.0, 2.0 * DETOUR), (-1.0, 2.0 * DETOUR)];
 /// The highest speed of a label, in pixels per second.
 const MAX_SPEED: f32 = 1_200.0;
 /// The paths of two labels are compared at this many times, and may overlap at that many.
@@ -143,7 +144,9 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut crate::scene::TextPlace
     let carriers = carriers(scene, list);
     let carrier_of = |tag: &Tag| carriers.iter().find(|carrier| carrier.record == tag.record);
     list.tags.retain(|tag| !is_still && carrier_of(tag).is_some_and(|carrier| carrier.text == tag.text));
-    for carrier in &carriers {
+    // A story cannot do without its labels, so one that found no room on any link gets a second turn.
+    let turns = [false].into_iter().chain(scene.narration.is_narrated.then_some(true));
+    for (may_cover, carrier) in turns.flat_map(|turn| carriers.iter().map(move |carrier| (turn, carrier))) {
         let is_readable = scene.view.paused
             || carrier.seconds_left >= reading_seconds(&carrier.text)
             || !scene.layout.focus().is_step
@@ -168,7 +171,8 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut crate::scene::TextPlace
             is_hollow: is_reply(carrier.message),
         };
         if is_still {
-            let mut boxes = PLACES.map(on_side).into_iter().map(|tag| (carrier.bounds(&tag, 0.0, scene), tag));
+            let mut boxes =
+                [PLACES[0], PLACES[1]].map(on_side).into_iter().map(|tag| (carrier.bounds(&tag, 0.0, scene), tag));
             if let Some((BoundingBox { min, max }, tag)) = boxes.find(|(own, _)| placer.is_free(own.min, own.max)) {
                 placer.reserve(min, max);
                 list.tags.push(tag);
@@ -186,14 +190,13 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut crate::scene::TextPlace
                 cards += scene.cards_under(own.grow(-CARD_PADDING)).count();
                 others += usize::from(!list.placer.is_free(own.min, own.max));
             }
-            (labels, cards, tag.detour > 0.0, others)
+            (labels, cards, tag.detour as u32, others)
         };
         let best = PLACES.map(on_side).into_iter().map(|tag| (overlaps(&tag), tag)).min_by_key(|(cost, _)| *cost);
         let allowed = if copies == 0 { MAX_OVERLAPS } else { 0 };
-        // A story cannot do without its labels, even where they have no room.
         if let Some(((labels, cards, ..), tag)) = best
             && labels <= allowed
-            && (cards == 0 || scene.narration.is_narrated)
+            && (cards == 0 || may_cover && copies == 0)
         {
             list.tags.push(tag);
         }

@@ -1,9 +1,10 @@
 //! A moment has one picture, whatever is around it.
 
 use faultline::link;
-use faultline::player::{Action, CompareAction, GuideAction, Player};
+use faultline::player::{Action, CompareAction, GuideAction, Player, TraceAction, ViewAction};
 use faultline::scenario::builtins;
-use faultline::scene::{DisplayList, HitArea, Target};
+use faultline::scene::{DisplayList, HitArea, Item, Target};
+use faultline::views::ViewKind;
 
 use super::state_view::label_problems;
 
@@ -165,4 +166,54 @@ fn a_node_that_a_released_link_moved_is_in_the_same_place_when_shared_again() {
         [0, 1].map(|group| player.node_position(player.timeline().run().world.members(group)[0]).unwrap());
     assert!((first.x - moved.x).abs() < 1.0 && first.y < moved.y, "x = 0 is the first column");
     assert!(have_same_nodes(&list, &draw(&mut in_app(&share(&player)), 1000.0, 700.0), &player));
+}
+
+#[test]
+fn each_zone_has_a_box_around_its_own_nodes() {
+    let mut player = in_app("1~cloud.preset.add~away~4s.kill~north-a~5s.at~6s.view~playground.end");
+    let list = draw(&mut player, 1280.0, 560.0);
+    let mut boxed = Vec::new();
+    for item in &list.ground.items {
+        let Item::Shape { at, width, height, .. } = *item else { continue };
+        let mut inside = Vec::new();
+        for (id, node) in player.timeline().run().world.nodes() {
+            let Some(own) = player.node_position(id) else { continue };
+            if (at.x..at.x + width).contains(&own.x) && (at.y..at.y + height).contains(&own.y) {
+                inside.push(&*node.name);
+            }
+        }
+        if inside.len() > 1 {
+            boxed.push(inside.join(", "));
+        }
+    }
+    assert_eq!(boxed, ["balancer A, host A1, host A2", "balancer B, host B, host-3", "balancer C, host C"]);
+    assert!(["ZONE A", "kill zone A"].iter().all(|text| texts(&list).contains(text)), "{:?}", texts(&list));
+}
+
+#[test]
+fn a_playground_numbers_only_replicas() {
+    let mut player = in_app("1~task-delegation.view~playground.end");
+    let list = draw(&mut player, 1000.0, 700.0);
+    assert!(["scheduler", "worker-1"].iter().all(|name| texts(&list).contains(name)), "{:?}", texts(&list));
+}
+
+#[test]
+fn the_notice_of_a_skipped_action_names_its_cause_and_lists_nothing() {
+    let mut player = in_app("1~chat.add~gizmo~1s.at~2s.end");
+    settle(&mut player);
+    let notices = format!("{:?}", player.notices());
+    assert!(notices.contains("there is no") && notices.contains("gizmo") && !notices.contains("vailable"), "{notices}");
+}
+
+#[test]
+fn the_trace_opens_at_the_message_that_a_step_delayed_and_so_does_slowest() {
+    let mut player = in_app("1.chat");
+    player.dispatch(Action::Guide(GuideAction::Act));
+    while player.frame(0.1) {}
+    for action in [ViewAction::Open(ViewKind::Trace), ViewAction::Trace(TraceAction::Slowest)] {
+        player.dispatch(Action::Look(action));
+        player.draw_view(ViewKind::Trace, (390.0, 300.0), &mut DisplayList::default());
+        let axis = &player.trace_layout().axis;
+        assert!(axis.until.since(axis.from).0 > 1_000_000, "{action:?}: {axis:?}");
+    }
 }

@@ -16,7 +16,7 @@ const BUTTON_SIZE: Point = Point::new(150.0, 42.0);
 /// A panel is beside the nodes from this width on, and otherwise below them. It takes this share of the canvas.
 const SIDE_PANEL_WIDTH: f32 = 640.0;
 const PANEL_SHARE: f32 = 0.38;
-/// On a phone, a system that grows beyond this many nodes takes the room of the plot.
+/// On a phone, more nodes than this take the room of the plot, unless a playground has planned for them.
 const MAX_NODES_WITH_PLOT: usize = 6;
 
 #[derive(Clone, Default)]
@@ -50,7 +50,8 @@ impl Viewport {
         let mut workloads = views.iter().flat_map(|view| view.health.workloads);
         self.play.has_requests =
             wants_plot && workloads.any(|workload| groups.iter().any(|group| group.kind == workload.client));
-        self.play.is_crowded = world.is_rewired() && world.nodes().count() > MAX_NODES_WITH_PLOT;
+        let is_unplanned = world.is_rewired() || timeline.playground().is_none();
+        self.play.is_crowded = is_unplanned && world.nodes().count() > MAX_NODES_WITH_PLOT;
         self.play.panel = timeline.playground().and_then(|playground| playground.panel.clone());
     }
 

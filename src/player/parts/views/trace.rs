@@ -76,7 +76,11 @@ impl TraceView {
     pub fn apply(&mut self, action: TraceAction, mut selection: Selection<'_>, hovered_time: &mut Option<Time>) {
         let (options, geometry) = (&mut self.options, &self.geometry);
         match action {
-            TraceAction::Slowest => (options.slowest, options.list_scroll) = (!options.slowest, 0),
+            TraceAction::Slowest => {
+                options.slowest = !options.slowest;
+                options.list_scroll = 0;
+                selection.set_primary(None);
+            }
             TraceAction::Everyone => (options.everyone, options.list_scroll) = (!options.everyone, 0),
             TraceAction::Scroll(delta) => {
                 options.scroll =
@@ -96,8 +100,7 @@ impl TraceView {
             TraceAction::Row(delta) => select_neighbor(&geometry.rows, selection.message(), delta, selection),
             TraceAction::Request(delta) => select_neighbor(&geometry.requests, geometry.first, delta, selection),
             TraceAction::Last => {
-                *options =
-                    TraceOptions { slowest: options.slowest, everyone: options.everyone, ..TraceOptions::default() };
+                *options = TraceOptions { everyone: options.everyone, ..TraceOptions::default() };
                 self.last_cutoff = (Time::ZERO, Time::ZERO);
                 selection.set_primary(None);
             }
