@@ -7,6 +7,7 @@ use crate::model::{Message, MessageRole, RecordKind};
 use crate::sim::{CompactSort, DropReason, Micros, NodeId, Payload, Record, RecordId, Time};
 
 use super::causal_graph::CausalGraph;
+use super::ledger::Retry;
 
 #[doc(hidden)]
 pub use crate::compat::trace_spans::*;
@@ -132,7 +133,13 @@ pub struct Leg {
 
 /// Builds the spans, sorted by record ID, so a parent precedes its children.
 pub fn spans(graph: &CausalGraph) -> Vec<Span> {
-    let mut builder = SpanBuilder { graph, spans: Vec::new(), span_by_record: vec![NO_SPAN; graph.records().len()] };
+    spans_with_retries(graph, &[])
+}
+
+/// Like [`spans`], but a retry continues the trace of its request, although a timer has sent it.
+pub(crate) fn spans_with_retries(graph: &CausalGraph, retries: &[Retry]) -> Vec<Span> {
+    let mut builder =
+        SpanBuilder { graph, retries, spans: Vec::new(), span_by_record: vec![NO_SPAN; graph.records().len()] };
     for (index, record) in graph.records().iter().enumerate() {
         builder.observe(index, record);
     }
@@ -143,6 +150,7 @@ const NO_SPAN: u32 = u32::MAX;
 
 struct SpanBuilder<'a> {
     graph: &'a CausalGraph<'a>,
+    retries: &'a [Retry],
     spans: Vec<Span>,
     span_by_record: Vec<u32>,
 }
@@ -151,7 +159,7 @@ impl SpanBuilder<'_> {
     fn observe(&mut self, index: usize, record: &Record<Message>) {
         match &record.what {
             RecordKind::Sent { to, message, .. } => {
-                let parent = self.span_or_new_root(self.graph.cause(index));
+                let parent = self.retried_span(record).or_else(|| self.span_or_new_root(self.graph.cause(index)));
                 self.start_span(index, record, *to, message, parent);
             }
             // A duplicate is a sibling of its original.
@@ -195,6 +203,15 @@ impl SpanBuilder<'_> {
                 }
             }
         }
+    }
+
+    /// Returns the span in which the sender of a retry received or started the request.
+    fn retried_span(&self, sent: &Record<Message>) -> Option<u32> {
+        let retry = self.retries[self.retries.binary_search_by_key(&sent.id, |retry| retry.sent).ok()?];
+        let origin = self.span_of(self.graph.index_of(retry.origin))?;
+        let root = self.spans[origin as usize].root;
+        let own = self.spans[origin as usize..].iter().position(|span| span.root == root && span.node == sent.node)?;
+        Some(origin + own as u32)
     }
 
     fn start_span(

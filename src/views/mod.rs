@@ -18,6 +18,7 @@ pub use charts::{Chart, ChartInput, Histogram, Line, MAX_POINTS, Plot, build as 
 pub(crate) use space_time::{Annotations, build_annotated as annotated_space_time};
 pub use space_time::{MAX_RECORDS, SpaceTimeInput, SpaceTimeOptions, build as space_time};
 pub(crate) use state::{CardContext, PlotFrame, Rect, card_height, draw as state, draw_cards};
+pub(crate) use waterfall::build_with_retries as waterfall_with_retries;
 pub use waterfall::{
     MAX_TRACED_RECORDS, ROW_HEIGHT, TraceGeometry, TraceInput, TraceOptions, build as waterfall, format_duration,
 };

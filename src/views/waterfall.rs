@@ -10,7 +10,8 @@ use crate::scene::{
 use crate::sim::{Micros, NodeId, RecordId, Time, fixed, format_time};
 use crate::trace::Log;
 use crate::trace::causal_graph::CausalGraph;
-use crate::trace::spans::{Span, spans};
+use crate::trace::ledger::Retry;
+use crate::trace::spans::{Span, spans_with_retries};
 
 use super::requests::{PathSegment, Request, Row, path, requests, rows, sort_for_list, time_by_category};
 use super::{Axis, plain_text};
@@ -100,9 +101,13 @@ pub struct TraceGeometry {
 
 /// Draws the trace.
 pub fn build(input: &TraceInput, list: &mut DisplayList) -> TraceGeometry {
+    build_with_retries(input, &[], list)
+}
+
+pub(crate) fn build_with_retries(input: &TraceInput, retries: &[Retry], list: &mut DisplayList) -> TraceGeometry {
     list.clear();
     let graph = CausalGraph::new(traced_records(input).into_iter());
-    let spans = spans(&graph);
+    let spans = spans_with_retries(&graph, retries);
     let requests = requests(&graph, &spans, input.world, input.look.everyone);
     let shown_request = request_to_show(input, &spans, &requests);
     let path = shown_request.as_ref().map_or_else(Vec::new, |request| path(&graph, &spans, request));

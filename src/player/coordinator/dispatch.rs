@@ -368,7 +368,9 @@ impl Player {
         }
         self.sync();
         result?;
-        self.release_hold();
+        if !self.has_tools() || !self.has_outcome() {
+            self.release_hold();
+        }
         let is_guided = self.is_guided();
         let world = &self.timeline.run().world;
         let is_linked = world.nodes().last().is_some_and(|(_, node)| !node.links.is_empty());

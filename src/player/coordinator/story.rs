@@ -381,7 +381,8 @@ impl Player {
 
     /// Returns the notice that offers to follow the request at a point of the state view, if one is plotted there.
     pub fn offer_to_follow(&self, at: Point) -> Option<Action> {
-        if self.is_guided() && !self.has_tools() {
+        // Following a request would interrupt a step that has no result yet.
+        if self.is_guided() && !self.has_outcome() {
             return None;
         }
         let frame = self.views.latency_frame()?;

@@ -21,7 +21,7 @@ pub(crate) use windows::{Grid, RECENT_WINDOWS, Window, Windows};
 
 /// The most requests that wait at once. One that starts beyond it is left out of every count.
 const MAX_OPEN: usize = 1_000_000;
-/// The number of the latest ended requests that are kept one by one.
+/// The number of the latest ended requests, and of retries, that are kept one by one.
 const MAX_ENDED: usize = 256;
 
 /// The requests of one type from one group, with their totals.
@@ -89,6 +89,14 @@ impl Ended {
     }
 }
 
+/// A message that repeats an earlier attempt.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Retry {
+    pub sent: RecordId,
+    /// The record whose handler started its request.
+    pub origin: RecordId,
+}
+
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Ledger {
     classes: Vec<Class>,
@@ -103,6 +111,7 @@ pub(crate) struct Ledger {
     /// The users' requests only.
     ended: BlockList<Ended>,
     ended_count: u64,
+    retries: BlockList<Retry>,
 }
 
 impl Ledger {
@@ -117,6 +126,7 @@ impl Ledger {
             recent: Windows::new(Grid::fine(duration)),
             ended: BlockList::default(),
             ended_count: 0,
+            retries: BlockList::default(),
         }
     }
 
@@ -169,6 +179,11 @@ impl Ledger {
     /// Returns the users' requests that have ended since [`Ledger::ended_count`] had this value, if they are still kept.
     pub fn ended_since(&self, count: u64) -> impl Iterator<Item = &Ended> {
         self.ended.iter((self.ended.len() as u64).saturating_sub(self.ended_count - count) as usize)
+    }
+
+    /// Returns the latest retries, oldest first.
+    pub fn retries(&self) -> Vec<Retry> {
+        self.retries.iter(0).copied().collect()
     }
 
     /// Takes the records and the request events of the world's latest step.
@@ -249,6 +264,14 @@ impl Ledger {
         let Some(entry) = self.open.get_mut(&id) else { return };
         match &record.what {
             RecordKind::Sent { to, .. } => {
+                if world
+                    .request_events()
+                    .iter()
+                    .any(|event| matches!(event, (own, RequestEvent::Retried, _) if *own == id))
+                {
+                    self.retries.push(Retry { sent: record.id, origin: entry.record });
+                    self.retries.keep_last(MAX_ENDED);
+                }
                 entry.sent = record.at;
                 entry.waiter = None;
                 if entry.loss.is_none() {
@@ -310,5 +333,6 @@ impl Ledger {
         self.cohorts.add_memory_usage(usage);
         self.recent.add_memory_usage(usage);
         self.ended.add_memory_usage(usage);
+        self.retries.add_memory_usage(usage);
     }
 }

@@ -3,7 +3,7 @@
 use faultline::link;
 use faultline::player::{Action, CompareAction, GuideAction, Player, TraceAction, ViewAction};
 use faultline::scenario::builtins;
-use faultline::scene::{DisplayList, HitArea, Item, Target};
+use faultline::scene::{DisplayList, HitArea, Item, Outline, Target};
 use faultline::views::ViewKind;
 
 use super::state_view::label_problems;
@@ -171,10 +171,11 @@ fn a_node_that_a_released_link_moved_is_in_the_same_place_when_shared_again() {
 #[test]
 fn each_zone_has_a_box_around_its_own_nodes() {
     let mut player = in_app("1~cloud.preset.add~away~4s.kill~north-a~5s.at~6s.view~playground.end");
+    settle(&mut player);
     let list = draw(&mut player, 1280.0, 560.0);
     let mut boxed = Vec::new();
     for item in &list.ground.items {
-        let Item::Shape { at, width, height, .. } = *item else { continue };
+        let Item::Shape { outline: Outline::Rect { at, width, height, .. }, fill: None, .. } = *item else { continue };
         let mut inside = Vec::new();
         for (id, node) in player.timeline().run().world.nodes() {
             let Some(own) = player.node_position(id) else { continue };
@@ -216,4 +217,6 @@ fn the_trace_opens_at_the_message_that_a_step_delayed_and_so_does_slowest() {
         let axis = &player.trace_layout().axis;
         assert!(axis.until.since(axis.from).0 > 1_000_000, "{action:?}: {axis:?}");
     }
+    player.dispatch(crate::shared::player::kill("Ana"));
+    assert!(!player.playing(), "with the tools open, an action leaves the result paused");
 }

@@ -47,7 +47,7 @@ impl TraceView {
         let (world, log) = (&timeline.run().world, timeline.log());
         let mut waterfall = |options: &TraceOptions| {
             let input = TraceInput { world, log, look: options, size, until, selected, hovered, instant: hovered_time };
-            views::waterfall(&input, list)
+            views::waterfall_with_retries(&input, &timeline.run().ledger.retries(), list)
         };
         if selected.is_none() {
             self.options.kept = None;

@@ -158,7 +158,7 @@ fn requests_reach_the_database_when_every_cache_is_lost() {
 #[test]
 fn a_node_takes_its_zone_down_and_brings_it_back() {
     let mut player = playground("cloud");
-    for (name, label) in [("host-1", "Take north-b down"), ("front-2", "Restart all of north-b")] {
+    for (name, label) in [("host-1", "Take zone B down"), ("front-2", "Restart all of zone B")] {
         let entry = direct_actions(&player, Target::Node(node(&player, name))).pop().unwrap();
         assert_eq!(entry.label, label);
         player.dispatch(entry.action);
