@@ -71,7 +71,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     if links.len() <= MAX_AVOIDED_LINKS {
         list.labels.extend(list.ground.texts.iter().map(Text::bounds));
     }
-    areas::draw(&areas, &mut list.ground);
+    areas::draw(&areas, Some(ColorRole::Area), &mut list.ground);
     for (from, to) in &list.boundary {
         list.ground.line(*from, *to, Pen::new(ColorRole::WarnFill, 9.0));
     }
@@ -89,6 +89,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
         }
     }
     roads::draw(scene, &mut list.ground, &links);
+    areas::draw(&areas, None, &mut list.ground);
     links.iter().for_each(|link| draw_link(scene, list, link, link_alpha));
     draw_successor_arrows(scene, &mut list.ground);
     super::nodes::architecture::draw_call_arrows(scene, &mut list.ground, &list.labels);

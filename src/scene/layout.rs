@@ -149,6 +149,7 @@ const MAX_COLUMN_LEN: usize = 10;
 const MAX_TALL_ROW_LEN: usize = 8;
 /// Links are routed around nodes only up to this many nodes, because routing is quadratic.
 const MAX_ROUTED_NODES: usize = 150;
+const MAX_ROADS: usize = 8;
 const MIN_BEND: f32 = 46.0;
 /// The distance between columns, and between the parts of a wrapped column.
 const COLUMN_GAP: f32 = 190.0;
@@ -205,7 +206,7 @@ pub struct Layout {
     lanes: Vec<lanes::Lane>,
     /// The bend of each link that would otherwise pass through a node, keyed by its endpoints.
     pub(super) bends: SortedMap<(NodeId, NodeId), f32>,
-    /// Whether any links cross, bend or join peers.
+    /// Whether the links are more than [`MAX_ROADS`], or any of them cross, bend or join peers.
     pub(super) has_mesh: bool,
     bounds: Option<(Point, Point)>,
     footprints: Vec<Footprint>,
@@ -621,7 +622,7 @@ impl Layout {
         let ends = links.map(|(a, b)| (self.anchor(a), self.anchor(b))).filter(|(a, b)| a != b);
         let pairs: SortedMap<(NodeId, NodeId), ()> = ends.map(|(a, b)| ((a.min(b), a.max(b)), ())).collect();
         let mut segments = Vec::new();
-        self.has_mesh = false;
+        self.has_mesh = pairs.len() > MAX_ROADS;
         for &(a, b) in pairs.keys() {
             let Some((from, to)) = self.position(a).zip(self.position(b)) else { continue };
             if let Some(bend) = best_bend(&nodes, (a, from), (b, to)) {

@@ -30,6 +30,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
         return;
     }
     let mut placer = list.placer.clone();
+    super::traffic::evidence::draw_outlines(scene, list);
     status::draw(scene, &mut placer, list);
     list.cards.extend(scene.shapes().filter_map(|(id, node, sprite)| status::card_frame(scene, id, node, sprite)));
     for (id, node, sprite) in scene.shapes().filter(|(id, ..)| scene.is_detailed || scene.stack(*id).is_some()) {
@@ -43,7 +44,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
         }
         match super::nodes::station::Station::of(scene, id) {
             Some(station) => station.draw(scene, &mut placer, list),
-            None => super::nodes::queues::draw(scene, &mut placer, list, node, sprite),
+            None => super::nodes::queues::draw(scene, &mut placer, list, node),
         }
     }
     super::nodes::waiting::draw(scene, &mut placer, list);

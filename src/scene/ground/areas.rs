@@ -174,11 +174,12 @@ fn separate(first: &mut Area, second: &mut Area) {
     }
 }
 
-pub(super) fn draw(areas: &[Area], layer: &mut Layer) {
+/// Draws the fills, or else the outlines.
+pub(super) fn draw(areas: &[Area], fill: Option<ColorRole>, layer: &mut Layer) {
     for area in areas {
         let BoundingBox { min, max } = area.bounds;
         let pen = Pen::new(ColorRole::Line, 1.0).dash(if area.is_inner { Dash::Dashed } else { Dash::Solid });
         let size = ((max.x - min.x).max(1.0), (max.y - min.y).max(1.0));
-        layer.rect(min, size, (size.0.min(size.1) * 0.25).min(12.0), Some(ColorRole::Area), Some(pen));
+        layer.rect(min, size, (size.0.min(size.1) * 0.25).min(12.0), fill, fill.is_none().then_some(pen));
     }
 }

@@ -262,7 +262,8 @@ impl Layout {
         self.bounds = None;
         let seat_pitch = |lanes: &ZoneLanes| (room.y - lanes.lane_count as f32 * ZONE_GAP) / lanes.seat_count as f32;
         let lanes = self.zone_lanes(world, &tiers).filter(|lanes| {
-            self.focus.frames.is_empty() && tiers.iter().all(|tier| tier.min.y + MIN_SPACE <= seat_pitch(lanes))
+            self.focus.frames.is_empty()
+                && tiers.iter().all(|tier| tier.min.y.max(TWO_LINES + MIN_SPACE) + MIN_SPACE <= seat_pitch(lanes))
         });
         let widest = tiers.iter().map(|tier| tier.max.y).fold(0.0, f32::max);
         self.board.has_zone_boxes = lanes.is_some();

@@ -20,7 +20,13 @@ impl Layout {
     }
 
     /// Returns `None` unless the nodes are in several zones.
-    pub(super) fn zone_lanes(&self, world: &World, tiers: &[Tier]) -> Option<ZoneLanes> {
+    pub(super) fn zone_lanes(&self, world: &World, mut tiers: &[Tier]) -> Option<ZoneLanes> {
+        // Clients that have a zone to themselves need no lane.
+        let home = self.zone_of(world, *tiers.first()?.nodes.first()?);
+        let is_home = |id: &NodeId| self.zone_of(world, *id) == home;
+        if tiers[0].nodes.iter().all(is_home) && !tiers[1..].iter().flat_map(|tier| &tier.nodes).any(is_home) {
+            tiers = &tiers[1..];
+        }
         let has_zones = |tier: &Tier| tier.nodes.iter().any(|id| self.zone_of(world, *id).is_some());
         let spanned = &tiers[tiers.iter().position(has_zones)?..=tiers.iter().rposition(has_zones)?];
         let mut by_zone: SortedMap<Option<u16>, Vec<&[NodeId]>> = SortedMap::new();

@@ -22,8 +22,8 @@ pub(in crate::scene) fn draw_call_arrows(scene: &Scene, layer: &mut Layer, label
     }
     for (id, node) in world.nodes() {
         for callee in node.links.iter().filter_map(|link| world.node(link.to)) {
-            let is_road = !scene.view.designing && scene.is_road(id, callee.id);
-            if is_road || !has_call(world.templates(), node.template, callee.template) {
+            let is_evident = !scene.view.designing && scene.layout.tiers_between(id, callee.id) == Some(1);
+            if is_evident || !has_call(world.templates(), node.template, callee.template) {
                 continue;
             }
             let Some(path) = scene.path(id, callee.id) else { continue };

@@ -1,8 +1,7 @@
-//! The queue of a node that has no slots inside: a tray of slots below its card, or else dots beside it.
+//! The queue of a node that has no slots inside: a tray of slots below its card, and a pile of the rest beside it.
 
 use crate::model::Node;
 
-use super::glyph::Sprite;
 use crate::scene::context::Scene;
 use crate::scene::output::display_list::{DisplayList, Dot};
 use crate::scene::output::geometry::Point;
@@ -13,26 +12,23 @@ const ROWS: usize = 5;
 /// The status line has the length of a longer queue.
 const MAX_DOTS: usize = 40;
 
-/// Draws a dot per waiting message, in the warning color if the queue is full. The dots take the side with more room, and
-/// stop before a label, a node or the edge.
-pub(in crate::scene) fn draw(
-    scene: &Scene,
-    placer: &mut TextPlacer,
-    list: &mut DisplayList,
-    node: &Node,
-    sprite: &Sprite,
-) {
-    let stack = scene.stack(node.id);
-    let waiting = stack.map_or(node.queue_len(), |stack| stack.queue_len);
-    if waiting == 0 {
-        return;
-    }
-    if stack.is_none()
-        && let Some(tray) = super::station::Station::tray(scene, node, sprite, placer)
+pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList, node: &Node) {
+    if node.queue_len() > 0
+        && scene.stack(node.id).is_none()
+        && let Some(tray) = super::station::Station::tray(scene, node, placer)
     {
-        return tray.draw_tray(scene, list);
+        return tray.draw_tray(scene, placer, list);
     }
-    let is_full = stack.map_or(waiting >= node.machine.inbox as usize, |stack| stack.is_queue_full);
+    draw_pile(scene, placer, list, node, 0);
+}
+
+/// Draws a dot per message after those that are `shown`. The dots take the side with more room, and stop before a label, a
+/// node or the edge.
+pub(super) fn draw_pile(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList, node: &Node, shown: usize) {
+    let Some(sprite) = scene.sprite(node.id) else { return };
+    let stack = scene.stack(node.id);
+    let waiting = stack.map_or(node.queue_len(), |stack| stack.queue_len) - shown;
+    let is_full = stack.map_or(node.queue_len() >= node.machine.inbox as usize, |stack| stack.is_queue_full);
     let pitch = 7.0 * scene.scale.min(1.1);
     let rows = waiting.min(ROWS) as f32;
     let reach = sprite.card.map_or(scene.radius(sprite), |half| half.x) + 1.0;
@@ -51,7 +47,7 @@ pub(in crate::scene) fn draw(
     let members =
         if stack.is_some() { scene.world.members(node.template as usize) } else { std::slice::from_ref(&node.id) };
     let queued = members.iter().filter_map(|id| scene.world.node(*id)).flat_map(Node::traced_inbox);
-    for (index, (message, request)) in queued.take(left.max(right) * ROWS).enumerate() {
+    for (index, (message, request)) in queued.skip(shown).take(left.max(right) * ROWS).enumerate() {
         let top = corner(side, index / ROWS);
         if index % ROWS == 0 {
             placer.reserve(top, far_corner(top));

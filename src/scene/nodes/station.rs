@@ -3,7 +3,7 @@
 
 use crate::model::state::probe;
 use crate::model::{Icon, Message, Node};
-use crate::sim::{Discipline, MessageView, NodeId, RequestId, Status, Time};
+use crate::sim::{CompactSort, Discipline, MessageView, NodeId, RequestId, Status, Time};
 use crate::trace::trail::Leg;
 
 use super::glyph::Sprite;
@@ -95,16 +95,18 @@ impl<'a> Station<'a> {
     }
 
     /// Returns slots that hang from the bottom of a card, if there is room for them.
-    pub fn tray(scene: &Scene, node: &'a Node, sprite: &'a Sprite, placer: &mut TextPlacer) -> Option<Station<'a>> {
+    pub fn tray(scene: &Scene<'a>, node: &'a Node, placer: &mut TextPlacer) -> Option<Station<'a>> {
         const PITCH: f32 = 13.0;
+        let sprite = scene.sprite(node.id)?;
         let half = sprite.card?;
         let slots = ((2.0 * (half.x - PADDING) / PITCH) as usize).min(node.queue_capacity() as usize).min(MAX_SLOTS);
         let width = slots as f32 * PITCH;
-        let min = sprite.at.offset(-0.5 * width, half.y - 3.5, 1.0);
-        let max = min.offset(width, PITCH, 1.0);
-        if scene.cards_under(BoundingBox { min, max }).any(|id| id != node.id) {
-            return None;
-        }
+        let hanging = |overlap: f32| {
+            let min = sprite.at.offset(-0.5 * width, half.y - overlap, 1.0);
+            BoundingBox { min, max: min.offset(width, PITCH, 1.0) }
+        };
+        let BoundingBox { min, max } =
+            [0.0, 3.5].map(hanging).into_iter().find(|own| scene.cards_under(*own).all(|id| id == node.id))?;
         placer.reserve(min, max);
         let worker = max.offset(0.8, -0.5, PITCH);
         Some(Station {
@@ -122,11 +124,11 @@ impl<'a> Station<'a> {
         })
     }
 
-    pub fn draw_tray(&self, scene: &Scene, list: &mut DisplayList) {
+    pub fn draw_tray(&self, scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
         let size = (self.slots as f32 * self.pitch, self.height);
         list.live.rect(self.body.min, size, 6.0, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Line, 1.0)));
         self.draw_places(&mut list.live);
-        self.draw_queue(scene, list);
+        self.draw_queue(scene, placer, list);
     }
 
     /// Returns the center of a place in the queue, from 0 at its head.
@@ -261,13 +263,13 @@ impl<'a> Station<'a> {
 
     pub fn draw(&self, scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
         if self.is_plain() {
-            super::queues::draw(scene, placer, list, self.node, self.sprite);
+            super::queues::draw(scene, placer, list, self.node);
         }
         self.draw_status(scene, placer, &mut list.live);
         if self.is_down || self.is_plain() {
             return;
         }
-        self.draw_queue(scene, list);
+        self.draw_queue(scene, placer, list);
         if self.workers == self.node.machine.cores {
             self.draw_workers(scene, list);
         } else if self.workers > 0 {
@@ -289,11 +291,11 @@ impl<'a> Station<'a> {
         let (long, short, color) = super::status::describe(scene, self.node.id);
         let both = if long.is_empty() || value.is_empty() { value } else { tr!("{} · {}", long, value) };
         let forms = [&both, &long, &short, super::status::first_phrase(&long)].into_iter();
-        if self.height >= THREE_LINES
-            && let Some(text) = forms.clone().find(|text| fits(text))
-        {
+        // A crashed card has no slots. On a board, its Restart button takes their place.
+        let has_line = self.height >= if self.is_down && !scene.layout.is_board() { TWO_LINES } else { THREE_LINES };
+        if has_line && let Some(text) = forms.clone().find(|text| fits(text)) {
             layer.texts.push(line(self.body.max.y - 6.0, text, color));
-        } else if color == ColorRole::WarnText || !scene.layout.is_board() {
+        } else if color == ColorRole::WarnText && !self.is_down || !scene.layout.is_board() {
             let BoundingBox { min, max } = self.body;
             let Point { x, y } = self.sprite.at;
             let mut places = [
@@ -307,6 +309,7 @@ impl<'a> Station<'a> {
             }
             for text in forms.filter(|text| !text.is_empty()) {
                 let label = |(x, y, anchor)| Text { anchor, ..Text::label(Point::new(x, y), text, color) };
+                places.compact_sort_by_key(|place| placer.crosses_line(&label(*place).bounds()));
                 if places.into_iter().any(|place| placer.place(layer, label(place))) {
                     return;
                 }
@@ -348,7 +351,7 @@ impl<'a> Station<'a> {
         self.node.jobs().filter_map(|job| job.message.started.filter(|started| *started > job.message.arrived))
     }
 
-    fn draw_queue(&self, scene: &Scene, list: &mut DisplayList) {
+    fn draw_queue(&self, scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
         let queued = self.node.queue_len();
         let waiting = queued + probe(self.node).backlog;
         if waiting == 0 || self.slots == 0 {
@@ -389,6 +392,10 @@ impl<'a> Station<'a> {
             let moves = self.departures().filter(|at| moves_up && *at > message.arrived);
             let behind: f32 = moves.map(|at| 1.0 - scene.glide(at)).sum();
             self.draw_message(scene, list, &message, request, self.slot((place as f32 + behind).min(last_place)));
+        }
+        // On a board, the roads take the room beside a card.
+        if queued > shown && !scene.layout.is_board() {
+            super::queues::draw_pile(scene, placer, list, self.node, shown);
         }
         // Stored jobs are state, and no messages.
         for place in queued..shown {

@@ -25,7 +25,7 @@ pub(crate) fn draw_number(layer: &mut Layer, at: Point, radius: f32, number: usi
     layer.texts.push(Text { weight: 600, halo: false, ..digits });
 }
 
-pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
+pub(in crate::scene) fn draw_outlines(scene: &Scene, list: &mut DisplayList) {
     let narration = scene.narration;
     for (id, age) in &narration.changes {
         // A few steps of opacity keep an animated SVG small.
@@ -35,6 +35,10 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut 
     for id in &narration.marked {
         scene.draw_outline(&mut list.live, *id, 4.5, Pen::new(ColorRole::Focus, 2.5));
     }
+}
+
+pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
+    let narration = scene.narration;
     for (id, name, left) in &narration.waits {
         draw_wait(scene, placer, &mut list.live, *id, (name, *left));
     }

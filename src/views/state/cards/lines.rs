@@ -74,9 +74,11 @@ fn place_chips(
 
 fn draw_slots(painter: &mut PanelPainter, row: Rect, waiting: usize) {
     let pitch = row.height.min(16.0);
-    for place in 0..(row.width / pitch) as usize {
+    let slots = (row.width / pitch) as usize;
+    let taken = if waiting > slots { ColorRole::Warn } else { ColorRole::Series(0) };
+    for place in 0..slots {
         let at = Point::new(row.right() - (place as f32 + 0.5) * pitch, row.center().y);
-        let color = if place < waiting { ColorRole::Series(0) } else { ColorRole::Faint };
+        let color = if place < waiting { taken } else { ColorRole::Faint };
         painter.layer.circle(at, 0.36 * pitch, Some(color), None);
     }
 }
