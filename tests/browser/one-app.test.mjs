@@ -97,7 +97,8 @@ test("the search returns to a run that was changed", async (t) => {
   await press(page, "server-2", "k");
   await button(page, "Build your own").click();
   await page.locator(".next-goal").waitFor();
-  await openScenario(page, "balancing");
+  await page.locator("#scenario").click();
+  await page.locator(".found li").first().getByText("Back to your run").click();
   await componentIs(page, "server-2", "crashed");
 });
 

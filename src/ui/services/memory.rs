@@ -91,12 +91,17 @@ pub fn other_side(player: &Player) -> Option<Snapshot> {
     SIDES.with_borrow(|sides| Some(sides.iter().find(is_other)?.snapshot.clone()))
 }
 
-/// Opens a built-in scenario where the user left it, if they had changed its run, and otherwise from its start.
-pub fn open(session: &Session, name: &str) {
-    let mut left = SIDES.with_borrow(|sides| {
+/// Returns the latest run of a scenario, if the user has changed it.
+pub fn changed_run(name: &str) -> Option<Snapshot> {
+    SIDES.with_borrow(|sides| {
         let side = sides.iter().find(|side| side.document.name == name)?;
         side.is_modified.then(|| side.snapshot.clone())
-    });
+    })
+}
+
+/// Opens a built-in scenario where the user left it, if they had changed its run, and otherwise from its start.
+pub fn open(session: &Session, name: &str) {
+    let mut left = changed_run(name);
     if name == GROW_SCENARIO {
         left = grown_system().or(left);
     }

@@ -4,6 +4,7 @@ use yew::platform::spawn_local;
 use yew::prelude::*;
 
 use crate::scenario::{SearchIndex, builtins, gallery_order, title};
+use crate::sim::CompactSort;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Button, Dialog};
 use crate::ui::hooks::{use_language, use_overlay, use_session_handle};
@@ -28,12 +29,15 @@ pub fn SearchDialog() -> Html {
     let index = use_memo(*is_complete, |_| SearchIndex::default());
     let query = use_state(String::new);
 
+    let current = session.player().timeline().document().clone();
+    let is_left = |name: &str| name != current.name && memory::changed_run(name).is_some();
     let mut matches = index.search(&query);
     if matches.is_empty() {
         // An empty query lists all scenarios, and one in another language matches their translated titles.
         matches.extend(
             gallery_order().map(|(_, name)| name).filter(|name| lang.translate(title(name)).contains(query.trim())),
         );
+        matches.compact_sort_by_key(|name| !is_left(name));
     }
     let open = Callback::from(move |name: &'static str| {
         overlay.close();
@@ -68,7 +72,7 @@ pub fn SearchDialog() -> Html {
                 for name in matches.iter().copied() {
                     <li key={name}>
                         <Button id={format!("open-{name}")} onclick={open.reform(move |_| name)}>
-                            <b>{ lang.text(title(name)) }</b><span>{ lang.text(category(name)) }</span>
+                            <b>{ lang.text(title(name)) }</b><span>{ lang.text(if is_left(name) { "Back to your run" } else { category(name) }) }</span>
                         </Button>
                     </li>
                 }

@@ -63,7 +63,7 @@ pub fn Log(LogProps { filter, is_docked }: &LogProps) -> Html {
                 oninput={filter.update(|filter, event: InputEvent| filter.text = dom::input_value(&event))}
             />
             <Button
-                text="Follow"
+                text="Live"
                 title="Show new lines as events occur"
                 pressed={filter.until.is_none()}
                 onclick={filter.update(move |filter, _| filter.until = filter.until.xor(Some(last_record)))}

@@ -12,7 +12,7 @@ use yew::prelude::*;
 use crate::scene::Target;
 use crate::sim::format_time;
 use crate::ui::browser::dom;
-use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_selector};
+use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_selector, use_stage};
 
 use super::verdict::Verdict;
 pub use chart::Chart;
@@ -31,6 +31,7 @@ const TABS: [(Tab, &str); 5] = [
 pub fn Drawer() -> Html {
     let lang = use_language();
     let layout = use_layout();
+    let stage = use_stage();
     let list = use_node_ref();
     let show = layout.dispatcher().to_callback().reform(LayoutAction::ShowTab);
 
@@ -71,7 +72,7 @@ pub fn Drawer() -> Html {
     let id = |name: &str| format!("tab-{}", name.to_ascii_lowercase());
 
     html! {
-        <aside class="drawer" aria-label={lang.attr("Tools")}>
+        <aside class="drawer" aria-label={lang.attr("Tools")} onpointerdown={move |_| stage.dismiss_actions()}>
             <div ref={list} class="tabs" role="tablist" {onkeydown}>
                 for (tab, name) in TABS {
                     <button

@@ -122,10 +122,9 @@ fn ActionMenu(ActionMenuProps { is_step, shows_parts, onparts }: &ActionMenuProp
         Target::Flight(_) => None,
     };
     // A link, a view or a violation selects a node only to point at it.
-    let is_wanted = *is_step
-        || *shows_parts
+    let is_wanted = *shows_parts
         || stage.clicked() == player.view().selected
-        || player.is_in_play() && !player.has_tools();
+        || (*is_step || player.is_in_play()) && !player.has_tools();
     if !is_wanted || overlay.current().is_some() || player.timeline().document().is_recording() {
         return Html::default();
     }
