@@ -391,7 +391,7 @@ fn svg_is_well_formed_and_deterministic() {
     let svg = render();
     assert_well_formed(&svg);
     assert_eq!(svg, render());
-    assert!(svg.contains("crashed 1.9 s ago") && svg.contains("inbox full") && svg.contains("Chat &lt;&amp; more&gt;"));
+    assert!(svg.contains("crashed 1.9 s ago") && svg.contains("queue full") && svg.contains("Chat &lt;&amp; more&gt;"));
 }
 
 /// Returns a world with 3 gateways and 1,500 clients.
