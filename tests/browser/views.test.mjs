@@ -109,7 +109,7 @@ test("the log is filtered by kind, component and expression, and leads to moment
   await logView(page).getByRole("searchbox").fill("/(/");
   await logView(page).getByText("This regular expression is invalid.").waitFor();
   await logView(page).getByRole("searchbox").fill("");
-  await logView(page).getByRole("button", { name: "Live" }).click();
+  await logView(page).getByRole("button", { name: "Live", exact: true }).click();
   const stood = await lines.first().innerText();
   await later(page, 1);
   assert.equal(await lines.first().innerText(), stood, "it does not go on");

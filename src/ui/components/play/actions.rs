@@ -143,6 +143,8 @@ fn ActionMenu(ActionMenuProps { is_step, shows_parts, onparts }: &ActionMenuProp
     let Some((at, half_width, name)) = place(target) else { return Html::default() };
     let is_left = at.x + half_width + if *shows_parts { PARTS_WIDTH } else { ACTIONS_WIDTH } > player.view().width
         && at.x > player.view().width / 2.0;
+    // A link's tooltip is above it.
+    let is_link = matches!(target, Target::Link(..));
     let edge = Point::new(if is_left { at.x - half_width } else { at.x + half_width }, at.y);
 
     let item = |entry: MenuEntry| {
@@ -161,7 +163,7 @@ fn ActionMenu(ActionMenuProps { is_step, shows_parts, onparts }: &ActionMenuProp
 
     html! {
         <div
-            class={classes!("direct-actions", shows_parts.then_some("parts"), is_left.then_some("left"))}
+            class={classes!("direct-actions", shows_parts.then_some("parts"), is_left.then_some("left"), is_link.then_some("below"))}
             ~style={position_style(edge)}
             role="group"
             aria-label={lang.attr("Actions")}

@@ -68,9 +68,10 @@ pub fn Stage(&StageProps { embed, is_plain }: &StageProps) -> Html {
             <Announcements {embed} />
             <SeekProgress />
             if !is_drawing && !designing {
-                if guided { <Callout /> }
                 <DirectActions is_step={guided} />
                 if is_in_play { <AddButtons /> }
+                // This must come last. Yew mounts it before a reused sibling has learned that the buttons are gone.
+                if guided { <Callout /> }
             }
             if has_verdict && !has_tools { <Verdict /> }
             <super::comparison::SideName side=1 />
