@@ -72,6 +72,7 @@ pub use record::{DropReason, Occupancy, Record, RecordId, RecordKind, Recorder};
 pub use rng::{RngPurpose, RngStream};
 pub(crate) use sort::CompactSort;
 pub use sorted_map::SortedMap;
+pub(crate) use sorted_map::distinct;
 pub(crate) use template_id::TemplateId;
 pub(crate) use text::{excerpt, printable, sanitize, truncate};
 pub use time::{MAX_DURATION, Micros, Time, format_time};

@@ -7,7 +7,7 @@ use std::borrow::Borrow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use super::work;
+use super::{CompactSort, work};
 
 /// The maximum number of entries in a chunk, and so the most that an insertion or a removal shifts.
 const CHUNK_LEN: usize = 64;
@@ -334,6 +334,23 @@ impl<K: Ord, V> SortedMap<K, V> {
         let position = self.search(key).ok()?;
         Some(self.remove_at(position).1)
     }
+}
+
+impl<K: Ord> SortedMap<K, ()> {
+    /// Adds a key to a map that serves as a set. Returns whether it is new.
+    pub(crate) fn add_key(&mut self, key: K) -> bool {
+        let len = self.len();
+        self.insert(key, ());
+        self.len() > len
+    }
+}
+
+/// Returns the distinct values in ascending order. Collecting a `BTreeSet` would compile a tree and a sort for each type.
+pub(crate) fn distinct<T: Ord>(values: impl Iterator<Item = T>) -> Vec<T> {
+    let mut values: Vec<T> = values.collect();
+    values.compact_sort();
+    values.dedup();
+    values
 }
 
 /// Iterates over a map's entries. Unlike `Flatten`, it adds no code to each place that consumes it.

@@ -20,7 +20,7 @@ mod selection;
 mod timing;
 mod traffic;
 
-use crate::sim::{CompactSort, NodeId, Time};
+use crate::sim::{NodeId, Time, distinct};
 use crate::timeline::{TimedAction, Timeline};
 
 pub(crate) use captions::{Caption, Place};
@@ -73,10 +73,7 @@ impl Story {
     /// Returns the nodes of the evidence and of the followed messages.
     pub fn nodes(&self) -> Vec<NodeId> {
         let ends = self.evidence().flat_map(|caption| &caption.places).flat_map(|(place, _)| place.ends());
-        let mut nodes: Vec<NodeId> = ends.chain(self.hops.iter().flat_map(|hop| [hop.from, hop.to])).collect();
-        nodes.compact_sort();
-        nodes.dedup();
-        nodes
+        distinct(ends.chain(self.hops.iter().flat_map(|hop| [hop.from, hop.to])))
     }
 
     /// Returns the time to show at a point of playback if motion is reduced: a followed message stands halfway.

@@ -1,9 +1,8 @@
 //! Pairs invocations with completions to form operations, and partitions the operations by key.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::sim::{CompactSort, nearest_hint};
+use crate::sim::{CompactSort, SortedMap, nearest_hint};
 
 use super::model::{Action, Model, StateStore};
 use super::state::{EMPTY_SET, SET_BITS};
@@ -109,7 +108,7 @@ pub struct History {
     pub(super) model: Model,
     pub(super) store: StateStore,
     pub(super) processes: Vec<Rc<str>>,
-    process_ids: BTreeMap<Rc<str>, u32>,
+    process_ids: SortedMap<Rc<str>, u32>,
     pending: Vec<Option<PendingCall>>,
     /// Each process's last completed call.
     last_completed: Vec<Option<CompletedCall>>,
@@ -126,7 +125,7 @@ impl History {
             model,
             store: StateStore::default(),
             processes: Vec::new(),
-            process_ids: BTreeMap::new(),
+            process_ids: SortedMap::new(),
             pending: Vec::new(),
             last_completed: Vec::new(),
             operations: Vec::new(),
@@ -303,7 +302,7 @@ impl History {
         let split_by_element = self.model == Model::Set
             && !self.operations.iter().any(|(_, operation)| matches!(operation.action, Action::Read(_)));
         let initial_state = self.initial_state(initial)?;
-        let mut partitions: BTreeMap<Option<Value>, Vec<Operation>> = BTreeMap::new();
+        let mut partitions: SortedMap<Option<Value>, Vec<Operation>> = SortedMap::new();
         let mut operations_by_call = std::mem::take(&mut self.operations);
         operations_by_call.compact_sort_by_key(|(_, operation)| operation.invoked);
         if split_by_element {
@@ -315,7 +314,7 @@ impl History {
             }
         }
         for (key, operation) in &operations_by_call {
-            partitions.entry(*key).or_default().push(*operation);
+            partitions.or_default(*key).push(*operation);
         }
         self.operations = operations_by_call;
         let mut result = Vec::new();

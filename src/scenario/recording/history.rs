@@ -4,11 +4,11 @@ mod check;
 mod layout;
 mod syntax;
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use crate::check::linear::EventType;
 use crate::scenario::{Problem, ProblemKind, Tree};
+use crate::sim::SortedMap;
 
 use super::problem_at_line;
 
@@ -124,7 +124,7 @@ impl History {
 /// Matches each completion with its process's open invocation, and fills in its `op`.
 fn pair_events(events: &mut [Event]) -> Result<Vec<Operation>, Problem> {
     let mut operations: Vec<Operation> = Vec::new();
-    let mut latest: BTreeMap<Rc<str>, usize> = BTreeMap::new();
+    let mut latest: SortedMap<Rc<str>, usize> = SortedMap::new();
     for index in 0..events.len() {
         let event = &events[index];
         if !event.is_client() {

@@ -4,11 +4,9 @@
 mod graph;
 mod syntax;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use crate::scenario::limits::MAX_PROCESS_NAME_CHARS;
 use crate::scenario::{Problem, ProblemKind};
-use crate::sim::{Micros, Time, sanitize};
+use crate::sim::{Micros, SortedMap, Time, distinct, sanitize};
 use crate::systems::recorded::process::ScriptEvent;
 
 use super::replay::{Capacity, Lane, Replay, script_text, unique_name};
@@ -66,7 +64,7 @@ pub(super) fn read(text: &str, execution: usize) -> Result<Replay, Problem> {
     }
     warnings.splice(0..0, omissions.iter().map(|message| Problem::of(ProblemKind::Truncated, "", message)));
 
-    let active: BTreeSet<usize> = events.iter().map(|event| event.host).collect();
+    let active = distinct(events.iter().map(|event| event.host));
     let messages: usize = graph.senders.iter().map(Vec::len).sum();
     let counts =
         (pluralize(graph.order.len(), "event"), pluralize(active.len(), "process"), pluralize(messages, "message"));
@@ -90,10 +88,10 @@ pub(super) fn read(text: &str, execution: usize) -> Result<Replay, Problem> {
 
 /// Splits executions that no heading separates: a new one begins when a host's clock restarts at 1.
 fn split_at_restarts(events: Vec<Event>) -> Vec<Vec<Event>> {
-    let mut starts: BTreeMap<usize, usize> = BTreeMap::new();
+    let mut starts: SortedMap<usize, usize> = SortedMap::new();
     let mut executions: Vec<Vec<Event>> = Vec::new();
     for event in events {
-        let start_count = starts.entry(event.host).or_default();
+        let start_count = starts.or_default(event.host);
         *start_count += usize::from(event.sequence() == 1);
         let execution = start_count.saturating_sub(1);
         if execution == executions.len() {
@@ -120,15 +118,15 @@ fn message_step(graph: &CausalGraph, sender: usize, receiver: usize, to: usize) 
 
 /// Counts how many events, in causal order, fit into a document.
 fn count_fitting(graph: &CausalGraph, hosts: &[String]) -> usize {
-    let (mut capacity, mut lanes, mut links) = (Capacity::default(), BTreeSet::new(), BTreeSet::new());
+    let (mut capacity, mut lanes, mut links) = (Capacity::default(), SortedMap::new(), SortedMap::new());
     let name = |host: usize| sanitize(hosts[host].trim(), MAX_PROCESS_NAME_CHARS);
     let fits = |event: &&usize| {
         let host = graph.events[**event].host;
-        let has_lane = !lanes.insert(host) || capacity.add_lane(&name(host));
+        let has_lane = !lanes.add_key(host) || capacity.add_lane(&name(host));
         let has_messages = graph.senders[**event].iter().all(|sender| {
             let from = graph.events[*sender].host;
             let has_link =
-                !links.insert((from.min(host), from.max(host))) || capacity.add_link(&name(from), &name(host));
+                !links.add_key((from.min(host), from.max(host))) || capacity.add_link(&name(from), &name(host));
             has_link && capacity.add_step(event_time(graph, *sender), &message_step(graph, *sender, **event, host))
         });
         has_lane && has_messages && capacity.add_step(event_time(graph, **event), &note_step(graph, **event))
@@ -139,28 +137,28 @@ fn count_fitting(graph: &CausalGraph, hosts: &[String]) -> usize {
 /// Draws the first events in causal order, which include the senders of all their messages.
 fn draw(graph: &CausalGraph, hosts: &[String], events: usize) -> Replay {
     let drawn = &graph.order[..events];
-    let (mut lanes, mut lane_of) = (Vec::new(), BTreeMap::new());
-    for host in drawn.iter().map(|event| graph.events[*event].host).collect::<BTreeSet<_>>() {
-        lane_of.insert(host, lanes.len());
+    let (mut lanes, mut lane_of) = (Vec::new(), vec![0; hosts.len()]);
+    for host in distinct(drawn.iter().map(|event| graph.events[*event].host)) {
+        lane_of[host] = lanes.len();
         lanes.push(Lane { name: unique_name(&hosts[host], &lanes), ..Lane::default() });
     }
-    let lane = |event: usize| lane_of[&graph.events[event].host];
-    let mut receivers: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-    for receiver in drawn.iter().copied().collect::<BTreeSet<_>>() {
-        graph.senders[receiver].iter().for_each(|sender| receivers.entry(*sender).or_default().push(receiver));
+    let lane = |event: usize| lane_of[graph.events[event].host];
+    let mut receivers: SortedMap<usize, Vec<usize>> = SortedMap::new();
+    for receiver in distinct(drawn.iter().copied()) {
+        graph.senders[receiver].iter().for_each(|sender| receivers.or_default(*sender).push(receiver));
     }
-    let mut links = BTreeSet::new();
+    let mut links = SortedMap::new();
     for event in drawn {
         let (from, at) = (lane(*event), event_time(graph, *event));
         lanes[from].steps.push((at, note_step(graph, *event)));
         for receiver in receivers.get(event).into_iter().flatten() {
             let to = lane(*receiver);
             lanes[from].steps.push((at, message_step(graph, *event, *receiver, to)));
-            links.insert((from.min(to), from.max(to)));
+            links.add_key((from.min(to), from.max(to)));
         }
     }
     let end = drawn.last().map_or(Time::ZERO, |event| event_time(graph, *event));
-    Replay { lanes, links: links.into_iter().collect(), end, ..Replay::default() }
+    Replay { lanes, links: links.keys().copied().collect(), end, ..Replay::default() }
 }
 
 fn warn(kind: ProblemKind, warnings: &mut Vec<Problem>, event: &Event, message: String) {

@@ -7,7 +7,7 @@
 use crate::scene::output::geometry::{BoundingBox, Point, clamp};
 use crate::scene::output::layer::{Anchor, MIN_TEXT_SIZE};
 use crate::scene::output::text::{abbreviate, text_width};
-use crate::sim::CompactSort;
+use crate::sim::{CompactSort, distinct};
 
 #[derive(Clone, Debug)]
 pub struct LabelRequest {
@@ -245,10 +245,7 @@ fn bounds_on_side(
 
 /// Finds the cheapest side for each group as a whole, and makes the other sides dearer for its members.
 fn prefer_common_sides(requests: &[LabelRequest], candidates: &mut [Vec<Candidate>]) {
-    let mut groups: Vec<u32> = requests.iter().filter_map(|request| request.group).collect();
-    groups.compact_sort();
-    groups.dedup();
-    for group in groups {
+    for group in distinct(requests.iter().filter_map(|request| request.group)) {
         let members = || (0..requests.len()).filter(|index| requests[*index].group == Some(group));
         let cost = |index: usize, side: Side| {
             let on_side = candidates[index].iter().filter(|candidate| candidate.side == side);

@@ -5,7 +5,6 @@
 //! If it has dependencies, it calls them for each message, as a write. After a failed call, the message is redelivered.
 //! It can also take its jobs from a partitioned log, through [`Subscriptions`].
 
-use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
 use crate::common::calls::{OPTIONAL_CALLS, OPTIONAL_CALLS_ANSWERED, OPTIONAL_CALLS_FAILED, has_call};
@@ -13,7 +12,9 @@ use crate::common::panels::{JOBS_FAILED, JOBS_FINISHED};
 use crate::common::request::RequestMeta;
 use crate::common::rpc;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric, Node, TimerKind, World};
-use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, Time, Work};
+use crate::sim::{
+    Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, SortedMap, Time, Work,
+};
 use crate::systems::log::subscriptions::{self, Subscriptions};
 use crate::systems::log::{APPLY_RETRY_TIMER, JOIN_RETRY_TIMER};
 use crate::systems::traffic::SqlMessage;
@@ -77,7 +78,7 @@ pub struct Consumer {
     /// The queues that have been polled since the last job or pause, if there are several.
     polled: SkipIfDefault<Vec<NodeId>>,
     /// The queues that have not answered their last poll, and until when they are avoided.
-    silent: SkipIfDefault<BTreeMap<NodeId, Time>>,
+    silent: SkipIfDefault<SortedMap<NodeId, Time>>,
     subscriptions: Subscriptions,
 }
 

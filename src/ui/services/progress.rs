@@ -1,10 +1,11 @@
 //! Records lesson progress, which the gallery displays.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use gloo::storage::LocalStorage;
 
+use crate::sim::distinct;
 use crate::ui::browser::storage::OptionalStorage;
 use crate::ui::session::{Event, Session, Subscription};
 
@@ -44,11 +45,11 @@ fn record_tasks(scenario: &str, completed: usize) {
 }
 
 /// Adds finished steps to those of earlier visits, and returns them all.
-fn record_steps(scenario: &str, finished: &[usize]) -> BTreeSet<usize> {
-    let mut lessons: BTreeMap<String, BTreeSet<usize>> = LocalStorage::read(STEPS_KEY).unwrap_or_default();
+fn record_steps(scenario: &str, finished: &[usize]) -> Vec<usize> {
+    let mut lessons: BTreeMap<String, Vec<usize>> = LocalStorage::read(STEPS_KEY).unwrap_or_default();
     let mut steps = lessons.remove(scenario).unwrap_or_default();
     if finished.iter().any(|step| !steps.contains(step)) {
-        steps.extend(finished);
+        steps = distinct(steps.iter().chain(finished).copied());
         lessons.insert(scenario.to_owned(), steps.clone());
         LocalStorage::write(STEPS_KEY, &lessons);
     }

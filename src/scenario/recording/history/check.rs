@@ -1,11 +1,10 @@
 //! Chooses a model and an initial value for a history, and checks it for linearizability.
 
-use std::collections::BTreeSet;
-
 use crate::check::linear::{self, EventType, Model, Value, Values};
 use crate::scenario::problem::excerpt;
 use crate::scenario::recording::problem_at_line;
 use crate::scenario::{Problem, ProblemKind, Tree};
+use crate::sim::{SortedMap, distinct};
 
 use super::{Event, History};
 
@@ -81,7 +80,7 @@ impl History {
 
     /// Returns the model that has all of the history's operations, or explains why there is none.
     fn infer_model(&self) -> Result<Model, String> {
-        let ops: BTreeSet<&str> = self.operation_events().map(|(call, _)| call.op()).collect();
+        let ops = distinct(self.operation_events().map(|(call, _)| call.op()));
         let uses_only = |allowed: &[&str]| ops.iter().all(|op| allowed.contains(op));
         let keyed = self.operation_events().all(|(call, _)| call.key.is_some());
         let values = || self.values_read().filter(|value| **value != Tree::Nothing);
@@ -104,7 +103,7 @@ impl History {
         model.ok_or_else(|| {
             let operations = excerpt(&ops.iter().copied().collect::<Vec<_>>().join(", "));
             let models: Vec<&str> = Model::ALL.iter().map(|model| model.name()).collect();
-            let hint = if ops.contains("txn") { " Transactions need an isolation checker such as Elle." } else { "" };
+            let hint = if ops.contains(&"txn") { " Transactions need an isolation checker such as Elle." } else { "" };
             tr!(
                 "No model fits the operations ({operations}) and their values. The models are {}.{hint}",
                 models.join(", ")
@@ -189,7 +188,7 @@ fn canonical(tree: &Tree) -> Result<Tree, String> {
         Tree::List(items) => Tree::List(items.iter().map(canonical).collect::<Result<_, _>>()?),
         Tree::Fields(fields) => {
             let fields = fields.iter().map(|(key, value)| Ok((key.clone(), canonical(value)?)));
-            let sorted: std::collections::BTreeMap<String, Tree> = fields.collect::<Result<_, String>>()?;
+            let sorted: SortedMap<String, Tree> = fields.collect::<Result<_, String>>()?;
             Tree::Fields(sorted.into_iter().collect())
         }
         other => other.clone(),

@@ -1,7 +1,7 @@
 //! Lays a history out as clients that call one system. If it is too long, the part around its violation is drawn, or
 //! else its beginning.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
 
 use crate::check::linear::{self, EventType};
@@ -10,7 +10,7 @@ use crate::scenario::limits::MAX_PROCESS_NAME_CHARS;
 use crate::scenario::recording::pluralize;
 use crate::scenario::recording::replay::{Capacity, Lane, Replay, script_text, unique_name};
 use crate::scenario::{CheckRule, Problem, ProblemKind, Property, StoredVerdict, Tree};
-use crate::sim::{MAX_DURATION, Micros, Time, sanitize};
+use crate::sim::{MAX_DURATION, Micros, SortedMap, Time, distinct, sanitize};
 use crate::systems::recorded::process::{CallOutcome, Operation, ScriptEvent};
 
 use super::{CheckOutcome, Event, History};
@@ -107,7 +107,7 @@ impl History {
     }
 
     fn items(&self) -> Vec<Item> {
-        let mut lanes: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut lanes: SortedMap<&str, usize> = SortedMap::new();
         let mut vacated: VecDeque<usize> = VecDeque::new();
         let mut operations = self.operations.iter();
         let mut items = Vec::new();
@@ -116,10 +116,10 @@ impl History {
                 items.push(Item {
                     event: index,
                     completion: None,
-                    lane_opener: *lanes.entry(&event.process).or_insert(index),
+                    lane_opener: *lanes.or_insert_with(&event.process, || index),
                 });
             } else if event.kind == EventType::Invoke {
-                let lane = *lanes.entry(&event.process).or_insert_with(|| vacated.pop_front().unwrap_or(index));
+                let lane = *lanes.or_insert_with(&event.process, || vacated.pop_front().unwrap_or(index));
                 vacated.retain(|free| *free != lane);
                 items.push(Item {
                     event: index,
@@ -140,8 +140,7 @@ impl History {
                 .filter(|(_, completion)| completion.map(|completion| completion.kind) == kind)
                 .count()
         };
-        let processes: std::collections::BTreeSet<&str> =
-            self.operation_events().map(|(call, _)| &*call.process).collect();
+        let processes = distinct(self.operation_events().map(|(call, _)| &*call.process));
         let mut summary =
             format!("{} by {}", pluralize(self.operations.len(), "operation"), pluralize(processes.len(), "process"));
         let outcomes = [
@@ -210,22 +209,22 @@ impl HistoryLayout<'_> {
 
         // Clients by number, then the nemesis.
         let order = |lane: usize| (!events[lane].is_client(), events[lane].process.len(), &events[lane].process, lane);
-        let openers: std::collections::BTreeSet<_> = items.iter().map(|item| order(item.lane_opener)).collect();
+        let openers = distinct(items.iter().map(|item| order(item.lane_opener)));
         let mut lanes = vec![Lane { name: "system".to_owned(), title: "system", tier: 1, steps: Vec::new() }];
-        let mut lane_index = BTreeMap::new();
+        let mut lane_index = vec![0; events.len()];
         for (is_nemesis, _, process, opener) in openers {
             let name = if process.parse::<i64>().is_ok() { format!("client-{process}") } else { process.to_string() };
             let (title, tier) = if is_nemesis { ("faults", 2) } else { ("clients", 0) };
-            lane_index.insert(opener, lanes.len());
+            lane_index[opener] = lanes.len();
             lanes.push(Lane { name: unique_name(&name, &lanes), title, tier, steps: Vec::new() });
         }
         for item in items {
-            lanes[lane_index[&item.lane_opener]].steps.push((time(item.event), self.script_step(item)));
+            lanes[lane_index[item.lane_opener]].steps.push((time(item.event), self.script_step(item)));
         }
 
         let visible_witness = witness.iter().filter(|index| range.contains(index)).map(|index| &self.items[*index]);
         let evidence = visible_witness.flat_map(|item| {
-            let name = &lanes[lane_index[&item.lane_opener]].name;
+            let name = &lanes[lane_index[item.lane_opener]].name;
             [item.event].into_iter().chain(item.completion).map(|event| (name.clone(), time(event)))
         });
         let evidence = evidence.collect();

@@ -1,6 +1,5 @@
 //! The three ways to write a history: EDN, JSON, and the table in `history.txt` and `jepsen.log`.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use crate::check::linear::{EventType, Model};
@@ -8,6 +7,7 @@ use crate::scenario::recording::edn::EdnParser;
 use crate::scenario::recording::{LineCounter, pluralize, problem_at_line};
 use crate::scenario::tree::json;
 use crate::scenario::{Problem, ProblemKind, Tree, is_invisible};
+use crate::sim::SortedMap;
 
 use super::{Event, NEMESIS};
 
@@ -71,7 +71,7 @@ struct HistoryParser {
     events: Vec<Event>,
     warnings: Vec<Problem>,
     /// The names of processes and operations, each allocated once.
-    names: BTreeSet<Rc<str>>,
+    names: SortedMap<Rc<str>, Rc<str>>,
 }
 
 const UNCLOSED_LIST: &str = "the closing bracket of the history is missing; the file may be cut short";
@@ -242,7 +242,7 @@ impl HistoryParser {
         }
         self.names.get(name).cloned().unwrap_or_else(|| {
             let name: Rc<str> = name.into();
-            self.names.insert(name.clone());
+            self.names.insert(name.clone(), name.clone());
             name
         })
     }

@@ -1,8 +1,9 @@
 //! Derives the happens-before graph from vector clocks.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use crate::scenario::{Problem, ProblemKind};
+use crate::sim::{SortedMap, distinct};
 
 use super::{Event, warn};
 
@@ -20,9 +21,9 @@ pub struct CausalGraph<'a> {
 impl<'a> CausalGraph<'a> {
     pub fn new(events: &'a [Event], hosts: &[String], warnings: &mut Vec<Problem>) -> CausalGraph<'a> {
         // A host's own clock entry orders its events, regardless of line order.
-        let mut by_sequence: BTreeMap<(usize, u64), usize> = BTreeMap::new();
+        let mut by_sequence: SortedMap<(usize, u64), usize> = SortedMap::new();
         for (index, event) in events.iter().enumerate() {
-            let first = *by_sequence.entry((event.host, event.sequence())).or_insert(index);
+            let first = *by_sequence.or_insert_with((event.host, event.sequence()), || index);
             if first != index {
                 let (host, sequence, line) = (&hosts[event.host], event.sequence(), events[first].line);
                 warn(
@@ -36,7 +37,7 @@ impl<'a> CausalGraph<'a> {
 
         let mut previous: Vec<Option<usize>> = vec![None; events.len()];
         let mut senders = vec![Vec::new(); events.len()];
-        let (mut last, mut missing) = (None, BTreeSet::new());
+        let (mut last, mut missing) = (None, SortedMap::new());
         for index in by_sequence.values().copied() {
             let event = &events[index];
             previous[index] = last.replace(index).filter(|last| events[*last].host == event.host);
@@ -66,7 +67,7 @@ impl<'a> CausalGraph<'a> {
                         );
                     }
                     Some(sender) => causes.push(*sender),
-                    None if missing.insert((*other, *sequence)) => {
+                    None if missing.add_key((*other, *sequence)) => {
                         warn(
                             ProblemKind::InconsistentClock,
                             warnings,
@@ -81,7 +82,7 @@ impl<'a> CausalGraph<'a> {
         }
 
         let mut graph = CausalGraph { events, senders, depth: vec![0; events.len()], order: Vec::new() };
-        graph.topological_sort(by_sequence.into_values().collect(), &previous, warnings);
+        graph.topological_sort(by_sequence.values().copied().collect(), &previous, warnings);
         graph
     }
 
@@ -118,7 +119,7 @@ impl<'a> CausalGraph<'a> {
                 ready.extend((in_degree[*next] == 0).then_some(*next));
             }
         }
-        let by_depth: BTreeSet<(u64, usize)> = nodes.into_iter().map(|event| (self.depth[event], event)).collect();
+        let by_depth = distinct(nodes.into_iter().map(|event| (self.depth[event], event)));
         self.order = by_depth.into_iter().map(|(_, event)| event).collect();
     }
 }

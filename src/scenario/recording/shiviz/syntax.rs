@@ -1,13 +1,13 @@
 //! Finds the events of a ShiViz log, with the parser expression on its first line or else by recognizing the clocks.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 use regex_lite::{Regex, RegexBuilder};
 
 use crate::scenario::problem::excerpt;
 use crate::scenario::recording::{LineCounter, pluralize, problem_at_line};
 use crate::scenario::{Problem, ProblemKind, Tree};
+use crate::sim::SortedMap;
 
 use super::Event;
 
@@ -132,7 +132,7 @@ fn compile(source: &str, whole_line: bool, line: u32) -> Result<Regex, Problem> 
 #[derive(Default)]
 struct Parser {
     hosts: Vec<String>,
-    host_index: BTreeMap<String, usize>,
+    host_index: SortedMap<String, usize>,
     warnings: Vec<Problem>,
 }
 
@@ -246,7 +246,7 @@ impl Parser {
 
     fn build_event(&mut self, line: u32, name: &str, clock: Clock, text: &str) -> Result<Event, Problem> {
         let host = self.intern_host(name);
-        let clock: BTreeMap<usize, u64> = clock.iter().map(|(name, count)| (self.intern_host(name), *count)).collect();
+        let clock: SortedMap<usize, u64> = clock.iter().map(|(name, count)| (self.intern_host(name), *count)).collect();
         let event = Event { line, host, clock: clock.into_iter().collect(), text: text.to_owned() };
         if event.sequence() == 0 { Err(missing_own_entry(line, name)) } else { Ok(event) }
     }
