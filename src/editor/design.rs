@@ -3,12 +3,12 @@
 use crate::common::calls::{can_scale, why_cannot_call};
 use crate::model::{CallRole, KindInfo, find_kind};
 use crate::scenario::schema::Schema;
-use crate::scenario::{Tree, name_error};
+use crate::scenario::{Document, Tree, display_name_error, name_error};
 
 use super::palette::Preset;
 use super::path::items;
 use super::references::{RunNames, draft_groups, link_ends, link_index};
-use super::{Control, Editor, FormRow, Page, are_compatible, autoscaling, path};
+use super::{Control, Editor, FormRow, Page, are_compatible, autoscaling, mermaid, path, rename};
 
 pub(super) use crate::scenario::DEFAULT_CHARTS;
 
@@ -343,8 +343,9 @@ impl Editor {
         let call = neighbor
             .filter(|_| scaled.is_none())
             .map(|neighbor| if is_clients { (new, neighbor) } else { (neighbor, new) });
-        let refusal =
-            call.and_then(|(from, to)| Some(cannot_call_message(from.0, to.0, why_cannot_call(from.1, to.1)?)));
+        let refusal = call.and_then(|(from, to)| {
+            Some(cannot_call_message(&self.last_valid, from.0, to.0, why_cannot_call(from.1, to.1)?))
+        });
         let mut breakers = self.draft.breakers.clone();
         self.restructure(|tree| {
             set_positions(tree, &insertion.others);
@@ -410,7 +411,7 @@ impl Editor {
                 let link = Tree::Fields(vec![("between".into(), Tree::List(vec![text(from), text(to)]))]);
                 self.restructure(|tree| path::push(tree, "links", link));
             }
-            Some(reason) => return Err(cannot_call_message(from, to, &reason)),
+            Some(reason) => return Err(cannot_call_message(&self.last_valid, from, to, &reason)),
         }
         Ok(())
     }
@@ -425,16 +426,28 @@ impl Editor {
         });
     }
 
+    /// The input becomes the group's label as it is written. Its key is the nearest name that a link can carry.
     pub(super) fn rename_group(&mut self, name: &str, input: &str) -> Result<(), String> {
-        let new = input.split_whitespace().collect::<Vec<_>>().join("-");
-        let Some(index) = group_index(self.tree(), name).filter(|_| new != name) else { return Ok(()) };
-        if let Some(reason) = name_error(&new) {
+        let Some(index) = group_index(self.tree(), name) else { return Ok(()) };
+        let label = input.split_whitespace().collect::<Vec<_>>().join(" ");
+        if let Some(reason) = display_name_error(&label) {
             return Err(tr!("“{name}” was not renamed: {reason}."));
         }
-        if self.is_taken(&new) {
-            return Err(tr!("Another component is already named “{new}”."));
+        let keys = [label.replace(' ', "-"), mermaid::slug(&label)];
+        let key = keys.iter().find(|key| name_error(key).is_none()).map_or(name, String::as_str);
+        let groups = draft_groups(self.tree());
+        let is_label_taken = groups.iter().any(|other| other.name != name && other.display_name == label);
+        if is_label_taken || key != name && self.is_taken(key) {
+            return Err(tr!("Another component is already named “{new}”.", new = label));
         }
-        self.write_text(&format!("groups[{index}].name"), &new);
+        self.modify(|tree| {
+            let name_path = format!("groups[{index}].name");
+            rename::rename_group(tree, &name_path, key);
+            path::set(tree, &name_path, text(key));
+            if label != key {
+                path::set(tree, &format!("groups[{index}].display_name"), text(&label));
+            }
+        });
         Ok(())
     }
 
@@ -466,6 +479,7 @@ impl Editor {
     }
 }
 
-fn cannot_call_message(from: &str, to: &str, reason: &str) -> String {
+fn cannot_call_message(document: &Document, from: &str, to: &str, reason: &str) -> String {
+    let [from, to] = [from, to].map(|group| document.display_name(group));
     tr!("“{from}” cannot call “{to}”: {reason}.")
 }

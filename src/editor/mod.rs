@@ -96,7 +96,7 @@ pub enum EditCommand {
     Connect(String, String),
     /// Moves the first group's call to the second before its previous call.
     CallEarlier(String, String),
-    /// Renames the group with the first name. Spaces in the new name become hyphens.
+    /// Renames the group with the first name. The second becomes its label, and its key follows from that.
     Rename(String, String),
     /// Fixes groups at these positions, and returns all others to the automatic layout.
     Position(Vec<(String, Position)>),

@@ -3,7 +3,7 @@
 use crate::model::KINDS;
 use crate::scenario::schema::Schema;
 use crate::scenario::{Document, Tree};
-use crate::sim::{FieldKind, Naming};
+use crate::sim::{FieldKind, Naming, distinct};
 
 use super::path;
 use super::references::{Reference, draft_groups, for_each_text};
@@ -58,7 +58,7 @@ impl GroupNames {
 }
 
 /// Updates the references to a group and its members before its name or prefix, at `path`, becomes `to`.
-fn rename_group(tree: &mut Tree, path: &str, to: &str) {
+pub(super) fn rename_group(tree: &mut Tree, path: &str, to: &str) {
     let Some((group_path, key)) = path.rsplit_once('.') else { return };
     let Some(mut group) = path::get(tree, group_path).cloned() else { return };
     let old = GroupNames::of(&group);
@@ -112,9 +112,7 @@ fn replace(tree: &mut Tree, new_name: NewName) {
     });
 
     let shares = KINDS.iter().flat_map(|kind| kind.fields()).filter(|field| (field.kind)() == FieldKind::Shares);
-    let mut shares: Vec<String> = shares.map(|field| format!("config.{}", field.name)).collect();
-    shares.sort_unstable();
-    shares.dedup();
+    let shares = distinct(shares.map(|field| format!("config.{}", field.name)));
     for group in path::list_mut(tree, "groups").into_iter().flatten() {
         shares.iter().for_each(|table| replace_keys(group, table, &|key| new_name(Reference::Group, key)));
     }

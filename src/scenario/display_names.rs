@@ -7,6 +7,14 @@ use super::{Document, Group, LessonStep, Playground, ProblemKind};
 
 pub(crate) const MAX_DISPLAY_NAME_CHARS: usize = 40;
 
+/// Returns why a text cannot be a display name.
+pub(crate) fn display_name_error(name: &str) -> Option<String> {
+    if name.trim().is_empty() || name.contains(['\n', '\t']) || name.chars().count() > MAX_DISPLAY_NAME_CHARS {
+        return Some(tr!("expected one line of up to {MAX_DISPLAY_NAME_CHARS} characters"));
+    }
+    None
+}
+
 impl Document {
     pub(super) fn display_names(&self) -> DisplayNames {
         let settings = self.dials.iter().map(|parameter| SettingTitle {
@@ -23,7 +31,7 @@ impl Document {
     }
 
     /// Returns the names while a step is open, if its story has names of its own.
-    pub(super) fn display_names_in(&self, step: &LessonStep) -> Option<DisplayNames> {
+    pub(crate) fn display_names_in(&self, step: &LessonStep) -> Option<DisplayNames> {
         let story = step.story.as_ref()?;
         if story.names.is_empty() {
             return None;
@@ -109,8 +117,7 @@ impl Document {
         let has_name = |other: &&Group| {
             other.name == *name || other.node_prefix() == name || other.display_name.as_ref() == Some(name)
         };
-        if name.trim().is_empty() || name.contains(['\n', '\t']) || name.chars().count() > MAX_DISPLAY_NAME_CHARS {
-            let message = tr!("expected one line of up to {MAX_DISPLAY_NAME_CHARS} characters");
+        if let Some(message) = display_name_error(name) {
             reader.report_in(ProblemKind::InvalidName, "display_name", &message);
         } else if same_prefix.iter().any(|other| other.display_name != group.display_name) {
             reader.report_in(

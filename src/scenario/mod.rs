@@ -75,7 +75,7 @@ pub use commands::profile_between;
 pub use condition::{
     Condition, ConditionWatcher, EvalContext, MAX_CONDITION_DEPTH, POLL_INTERVAL, RunPosition, STATES,
 };
-pub(crate) use display_names::MAX_DISPLAY_NAME_CHARS;
+pub(crate) use display_names::{MAX_DISPLAY_NAME_CHARS, display_name_error};
 pub(crate) use document::is_member_name;
 pub use document::{
     ChartLineSpec, ChartSpec, DemoAction, Document, Group, Layout, Lesson, LessonStep, LinkRule, Load, LoadStep,

@@ -96,26 +96,26 @@ test("components are placed, connected, renamed and moved on the canvas, and und
   const clients = await place(page, "clients-1");
   await drop(page, "SQL database", { x: clients.x + 200, y: clients.y + 60 });
   await type(page.locator(".group-bar input"), "orders db");
-  await heading(page, "orders-db");
+  await heading(page, "orders db");
 
-  await drag(page, await place(page, "orders-db-1"), await place(page, "clients-1"));
-  await notice(page, "“orders-db” cannot call “clients”: clients only send requests.");
+  await drag(page, await place(page, "orders db"), await place(page, "clients-1"));
+  await notice(page, "“orders db” cannot call “clients”: clients only send requests.");
   const from = await place(page, "clients-1");
-  await drag(page, { x: from.x + 73, y: from.y }, await place(page, "orders-db-1"));
-  await heading(page, "clients → orders-db");
-  await page.locator(".state-view").getByText("Next bottleneck: orders-db").waitFor({ state: "attached" });
+  await drag(page, { x: from.x + 73, y: from.y }, await place(page, "orders db"));
+  await heading(page, "clients → orders db");
+  await page.locator(".state-view").getByText("Next bottleneck: orders db").waitFor({ state: "attached" });
 
   await type(setting(page, "Timeout"), "soon");
   await page.locator(".selection .field-of.wrong").getByText("soon").waitFor();
   const undo = () => page.getByRole("button", { name: "Undo edit" }).click();
   await undo();
 
-  const before = await place(page, "orders-db-1");
+  const before = await place(page, "orders db");
   await drag(page, before, { x: (await place(page, "clients-1")).x, y: before.y + 110 });
-  const [above, moved] = [await place(page, "clients-1"), await place(page, "orders-db-1")];
+  const [above, moved] = [await place(page, "clients-1"), await place(page, "orders db")];
   assert.ok(moved.x === above.x && moved.y > above.y + 80, "it has joined the clients' tier");
   await undo();
-  assert.ok(Math.abs((await place(page, "orders-db-1")).y - before.y) < 2);
+  assert.ok(Math.abs((await place(page, "orders db")).y - before.y) < 2);
   await undo();
   await undo();
   await click(page, "db-1");

@@ -60,6 +60,7 @@ use guesses::Guesses;
 pub(crate) use kinds::Kind;
 pub(crate) use notes::Note;
 use notes::NoteKind;
+pub(super) use words::slug;
 
 const MAX_TITLE_CHARS: usize = 80;
 

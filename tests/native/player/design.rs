@@ -147,6 +147,22 @@ fn canvas_edits_change_the_document_and_can_be_undone() {
 }
 
 #[test]
+fn a_renamed_component_has_the_label_as_it_was_written() {
+    for (label, key) in [("Main Postgres", "Main-Postgres"), ("Café history", "cafe-history"), ("订单", "db")] {
+        let mut player = web_service();
+        edit(&mut player, EditCommand::Rename("db".into(), label.into()));
+        let world = &player.timeline().run().world;
+        assert!(world.nodes().any(|(_, node)| node.name.starts_with(label)), "{label}");
+        assert_eq!(document(&player).links[2].between.1, key);
+
+        edit(&mut player, EditCommand::Rename("api".into(), label.into()));
+        assert!(player.notices().last().unwrap().told.contains("already named"), "{label}");
+        edit(&mut player, EditCommand::Rename(key.into(), "orders".into()));
+        assert!(player.timeline().run().world.nodes().any(|(_, node)| &*node.name == "orders-1"), "{label}");
+    }
+}
+
+#[test]
 fn changing_a_templates_components_drops_its_lesson() {
     let mut player = Player::open_default().unwrap();
     edit(&mut player, EditCommand::Start(Start::Template("balanced".into())));

@@ -64,6 +64,7 @@ fn SelectionForm() -> Html {
     let Some(editor) = player.editor() else { return Html::default() };
     let rows = RowRenderer { lang, edit: &edit };
 
+    let label = |group: &str| editor.document().display_name(group);
     let component = |id| {
         let name = player.group_of(id)?;
         let form = editor.component_form(name, &player.editor_suggestions())?;
@@ -74,9 +75,9 @@ fn SelectionForm() -> Html {
         let arrows = player.arrows_from(id);
         Some(html! {
             <section key={form.at.as_str()} class="selection">
-                <h3 class="unseen"><span>{ name }</span></h3>
+                <h3 class="unseen"><span>{ label(name) }</span></h3>
                 <div class="group-bar">
-                    <TextField path={format!("{}.name", form.at)} value={name.to_owned()} label="Name" commit={rename} />
+                    <TextField path={format!("{}.name", form.at)} value={label(name)} label="Name" commit={rename} />
                     <IconButton symbol="−" label="Remove a replica" disabled={group.count <= 1} edit={set_count(group.count.max(2) - 1)} />
                     <b>{ format!("×{}", group.count) }</b>
                     <IconButton symbol="+" label="Add a replica" edit={set_count(group.count + 1)} />
@@ -89,7 +90,7 @@ fn SelectionForm() -> Html {
                         { lang.text("Dependencies") }{ " " }
                         for (callee, target) in arrows {
                             <Button class="way" onclick={session.callback(Action::Select(Some(target)))}>
-                                { format!("→ {callee}") }
+                                { format!("→ {}", label(callee)) }
                             </Button>
                         }
                     </p>
@@ -104,7 +105,7 @@ fn SelectionForm() -> Html {
         Some(html! {
             <section key={form.at.as_str()} class="selection">
                 <h3>
-                    <span>{ format!("{from} {} {to}", if is_call { '→' } else { '–' }) }</span>
+                    <span>{ format!("{} {} {}", label(&from), if is_call { '→' } else { '–' }, label(&to)) }</span>
                     if can_move_up {
                         <Button class="way" text="Call earlier" onclick={send(&edit, EditCommand::CallEarlier(from.clone(), to.clone()))} />
                     }
@@ -112,7 +113,7 @@ fn SelectionForm() -> Html {
                 </h3>
                 { fault_buttons(&session, timed_faults(&player, Target::Link(a, b))) }
                 if is_shared {
-                    <p class="about">{ lang.text(&tr!("All arrows of “{from}” have the same timeout, retries and policy.")) }</p>
+                    <p class="about">{ lang.text(&tr!("All arrows of “{from}” have the same timeout, retries and policy.", from = label(&from))) }</p>
                 }
                 { rows.contents(&form) }
             </section>
