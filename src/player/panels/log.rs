@@ -3,7 +3,7 @@
 use crate::model::{Family, Record, RecordKind, Violation, World};
 use crate::player::Player;
 use crate::scene::{Target, glyph_for_kind};
-use crate::sim::{CompactSort, NodeId, RecordId, Time, format_time};
+use crate::sim::{NodeId, RecordId, Time, format_time};
 use crate::trace::{describe_record, is_notable, is_routine};
 
 /// The number of lines shown from after the cursor.
@@ -227,8 +227,8 @@ fn is_message(kind: &RecordKind) -> bool {
         )
 }
 
-/// Returns the latest notable events and violations, newest first, and optionally messages. If a node is selected, it
-/// returns that node's events.
+/// Returns up to `limit` notable events, newest first, with the violations among them, and optionally messages. If a
+/// node is selected, it returns that node's events.
 pub fn log_lines(player: &Player, with_messages: bool, limit: usize) -> Vec<LogLine> {
     let node_filter = match player.view().selected {
         Some(Target::Node(id)) => Some(id),
@@ -247,17 +247,22 @@ pub fn log_lines(player: &Player, with_messages: bool, limit: usize) -> Vec<LogL
 /// would crowd them out, are left out.
 pub fn latest_events(player: &Player, count: usize) -> Vec<LogLine> {
     let (past, _) = notable_events(player);
-    with_violations(player, past.iter().rev().filter(|record| !matches!(record.what, RecordKind::Lost { .. })), count)
+    let events = past.iter().rev().filter(|record| !matches!(record.what, RecordKind::Lost { .. }));
+    let mut lines = with_violations(player, events, count);
+    lines.truncate(count);
+    lines
 }
 
-fn with_violations<'a>(player: &Player, records: impl Iterator<Item = &'a Record>, count: usize) -> Vec<LogLine> {
+fn with_violations<'a>(player: &Player, records: impl Iterator<Item = &'a Record>, limit: usize) -> Vec<LogLine> {
     let run = player.timeline().run();
-    let events = records.take(count).map(|record| LogLine::from_record(record, &run.world));
-    let violations = run.violations().iter().enumerate().rev().take(count);
-    let violations = violations.map(|(index, violation)| LogLine::from_violation(index, violation));
-    let mut lines: Vec<LogLine> = violations.chain(events).collect();
-    lines.compact_sort_by_key(|line| std::cmp::Reverse((line.time, line.record)));
-    lines.truncate(count);
+    let mut lines = Vec::from_iter(records.take(limit).map(|record| LogLine::from_record(record, &run.world)));
+    for (index, violation) in run.violations().iter().enumerate() {
+        // A liveness violation is detected long after the record that it refers to.
+        let position = lines.partition_point(|line| (line.time, line.record) > (violation.at, violation.record));
+        if position < limit {
+            lines.insert(position, LogLine::from_violation(index, violation));
+        }
+    }
     lines
 }
 

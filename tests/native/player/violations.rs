@@ -104,6 +104,8 @@ fn notable_events_outlive_the_log_and_remain_after_rewinding() {
     let row = find_crash(&log_rows(&player, &LogFilter::default(), &accept_all, 10_000))
         .expect("notable events include the crash");
     assert!(!row.ahead);
+    let events = |limit| log_lines(&player, false, limit).iter().filter(|line| line.broken.is_none()).count();
+    assert_eq!(events(events(10_000)), events(10_000), "violations do not count toward the limit");
     assert!(log_lines(&player, false, 10_000).iter().any(|line| line.record == row.record && !line.ahead));
 
     // After a rewind, the event is in the future. A branch that forks before it does not have it.

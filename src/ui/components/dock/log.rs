@@ -17,6 +17,7 @@ use crate::views::ViewKind;
 use super::pane::Pane;
 
 const MAX_ROWS: usize = 400;
+const MAX_ROWS_IN_DRAWER: usize = 100;
 
 #[derive(Properties, PartialEq)]
 pub struct LogProps {
@@ -33,7 +34,8 @@ pub fn Log(LogProps { filter, is_docked }: &LogProps) -> Html {
     let query = use_memo(filter.text.clone(), |text| Query::parse(text));
     let player = session.player();
     let world = &player.timeline().run().world;
-    let rows = Rc::new(log_rows(&player, filter, &|line| query.matches(&lang.translate(line)), MAX_ROWS));
+    let limit = if *is_docked { MAX_ROWS } else { MAX_ROWS_IN_DRAWER };
+    let rows = Rc::new(log_rows(&player, filter, &|line| query.matches(&lang.translate(line)), limit));
 
     let nodes = world.nodes().map(|(_, node)| SelectOption::named(&node.name, &node.name));
     let last_record = world.last_record();
