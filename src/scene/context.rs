@@ -225,7 +225,7 @@ impl<'a> Scene<'a> {
         if distance < 1e-3 {
             return None;
         }
-        if self.layout.tiers_between(from, to) == Some(1) {
+        if self.layout.are_in_adjacent_tiers(from, to) {
             // A road joins the sides of its nodes that face each other.
             let flow = self.layout.flow();
             let side = (dx * flow.x + dy * flow.y).signum();

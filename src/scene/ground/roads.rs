@@ -19,7 +19,7 @@ impl Scene<'_> {
         let serves =
             |id| self.sprite(id).is_some_and(|sprite| sprite.card.is_some() && sprite.family != Family::Control);
         if self.layout.is_board() {
-            return self.layout.tiers_between(a, b) == Some(1);
+            return self.layout.are_in_adjacent_tiers(a, b);
         }
         serves(a) && serves(b) && self.layout.kind() == LayoutKind::Tiers && !self.layout.has_mesh
     }

@@ -99,8 +99,12 @@ impl Layout {
     }
 
     /// Returns how many tiers of the board two nodes are apart.
-    pub(in crate::scene) fn tiers_between(&self, a: NodeId, b: NodeId) -> Option<usize> {
+    pub(super) fn tiers_between(&self, a: NodeId, b: NodeId) -> Option<usize> {
         Some(self.board.tiers.get(&self.anchor(a))?.abs_diff(*self.board.tiers.get(&self.anchor(b))?))
+    }
+
+    pub(in crate::scene) fn are_in_adjacent_tiers(&self, a: NodeId, b: NodeId) -> bool {
+        self.tiers_between(a, b) == Some(1)
     }
 
     pub(in crate::scene) fn has_zone_boxes(&self) -> bool {

@@ -17,9 +17,13 @@ const MAX_UNNARRATED_WIDTH: f32 = 148.0;
 const STATION_SIZES: [(f32, f32); 6] =
     [(190.0, 74.0), (150.0, 66.0), (120.0, 62.0), (120.0, 44.0), (96.0, 44.0), (72.0, 40.0)];
 const PLAIN_WIDTH: f32 = 110.0;
+/// Phones take most of a narrow canvas, so a body between them may be hardly larger than its icon.
+const SIZE_BETWEEN_PHONES: (f32, f32) = (58.0, 38.0);
 /// Such a body takes at most this share of the width, and leaves this many pixels of its links.
 const MAX_STATION_SHARE: f32 = 0.32;
 const MIN_STATION_LINK: f32 = 52.0;
+/// The links of a narrow body need only be this share of its width.
+const NARROW_LINK_SHARE: f32 = 0.7;
 /// The widest phone, and the widest other card on a canvas with phones.
 const MAX_PHONE_WIDTH: f32 = 172.0;
 const MAX_BOX_BESIDE_PHONES: f32 = 140.0;
@@ -131,8 +135,13 @@ impl Layout {
     fn add_stations(&mut self, world: &World, view: &View, room: Point, link_share: f32) {
         let mut names = self.name_widths.clone();
         names.retain(|group, _| !self.bodies.contains_key(group));
+        let mut sizes = STATION_SIZES.to_vec();
+        if !self.cards.groups.phones.is_empty() {
+            sizes.push(SIZE_BETWEEN_PHONES);
+        }
+        sizes.retain(|(width, _)| *width <= MAX_STATION_SHARE * room.x);
         for share in [link_share.min(1.0), link_share.min(STATION_LINK_SHARE)] {
-            for (width, height) in STATION_SIZES.into_iter().filter(|(width, _)| *width <= MAX_STATION_SHARE * room.x) {
+            for &(width, height) in &sizes {
                 for (&group, name) in names.iter() {
                     let form = self.station_form(world, group);
                     let width = if form == Form::Plain { width.min(PLAIN_WIDTH.max(name.whole + 12.0)) } else { width };
@@ -212,12 +221,10 @@ impl Layout {
                     let share =
                         if own.template == other.template && shapes.len() > 4 && link_share <= 1.0 { 0.4 } else { 1.0 };
                     let mut needed = share * if dx > dy { link(room.x) } else { link(room.y) * 0.8 };
-                    if [own, other]
-                        .iter()
-                        .filter_map(|shape| self.body(shape.template?))
-                        .any(|body| body.form.is_station())
-                    {
-                        needed = needed.max(MIN_STATION_LINK);
+                    for body in [own, other].iter().filter_map(|shape| self.body(shape.template?)) {
+                        if body.form.is_station() {
+                            needed = needed.max(MIN_STATION_LINK.min(NARROW_LINK_SHARE * 2.0 * body.half_size.x));
+                        }
                     }
                     apart.x.max(apart.y) >= NEIGHBOR_GAP && (!is_linked || visible >= needed)
                 })

@@ -22,7 +22,7 @@ pub(in crate::scene) fn draw_call_arrows(scene: &Scene, layer: &mut Layer, label
     }
     for (id, node) in world.nodes() {
         for callee in node.links.iter().filter_map(|link| world.node(link.to)) {
-            let is_evident = !scene.view.designing && scene.layout.tiers_between(id, callee.id) == Some(1);
+            let is_evident = !scene.view.designing && scene.layout.are_in_adjacent_tiers(id, callee.id);
             if is_evident || !has_call(world.templates(), node.template, callee.template) {
                 continue;
             }

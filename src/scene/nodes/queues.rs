@@ -28,6 +28,9 @@ pub(super) fn draw_pile(scene: &Scene, placer: &mut TextPlacer, list: &mut Displ
     let Some(sprite) = scene.sprite(node.id) else { return };
     let stack = scene.stack(node.id);
     let waiting = stack.map_or(node.queue_len(), |stack| stack.queue_len) - shown;
+    if waiting == 0 {
+        return;
+    }
     let is_full = stack.map_or(node.queue_len() >= node.machine.inbox as usize, |stack| stack.is_queue_full);
     let pitch = 7.0 * scene.scale.min(1.1);
     let rows = waiting.min(ROWS) as f32;

@@ -101,12 +101,12 @@ impl<'a> Station<'a> {
         let half = sprite.card?;
         let slots = ((2.0 * (half.x - PADDING) / PITCH) as usize).min(node.queue_capacity() as usize).min(MAX_SLOTS);
         let width = slots as f32 * PITCH;
-        let hanging = |overlap: f32| {
-            let min = sprite.at.offset(-0.5 * width, half.y - overlap, 1.0);
-            BoundingBox { min, max: min.offset(width, PITCH, 1.0) }
-        };
-        let BoundingBox { min, max } =
-            [0.0, 3.5].map(hanging).into_iter().find(|own| scene.cards_under(*own).all(|id| id == node.id))?;
+        let min = sprite.at.offset(-0.5 * width, half.y, 1.0);
+        let max = min.offset(width, PITCH, 1.0);
+        // Its top edge is the card's, which is taken.
+        if !placer.is_free(min.offset(0.0, 1.0, 1.0), max) {
+            return None;
+        }
         placer.reserve(min, max);
         let worker = max.offset(0.8, -0.5, PITCH);
         Some(Station {

@@ -14,6 +14,8 @@ use crate::scene::output::theme::ColorRole;
 pub(in crate::scene) const PIN_RADIUS: f32 = 9.5;
 /// How far to the right of its link the arrow of a message runs, in pixels.
 const ARROW_OFFSET: f32 = 6.0;
+/// Half the length of its head, or of its cross.
+const TIP_RADIUS: f32 = 5.0;
 
 pub(in crate::scene) fn pin_color(is_fault: bool) -> ColorRole {
     if is_fault { ColorRole::WarnText } else { ColorRole::Focus }
@@ -51,6 +53,8 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut 
     removed.dedup();
     // A pin on a removed node must not land on one that has taken its place.
     removed.retain(|id| !draw_removed(scene, placer, &mut list.live, *id));
+    let mut pins = Vec::new();
+    let mut tips = Vec::new();
     for (index, pin) in narration.pins.iter().enumerate() {
         // The messages to a stack share one link.
         let shapes = |pin: &Pin| (pin.number, scene.layout.anchor(pin.from), pin.to.map(|to| scene.layout.anchor(to)));
@@ -58,7 +62,16 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut 
         if is_placeless || narration.pins[..index].iter().any(|other| shapes(other) == shapes(pin)) {
             continue;
         }
-        let Some(at) = draw_pin(scene, placer, list, pin, &taken) else { continue };
+        pins.push(pin);
+        if pin.is_hop
+            && let Some(path) = path_of(scene, pin)
+        {
+            tips.push(draw_arrow(list, &path, pin));
+        }
+    }
+    for pin in pins {
+        let Some(at) = place_pin(scene, placer, list, pin, &taken, &tips) else { continue };
+        draw_number(&mut list.over, at, PIN_RADIUS, pin.number, pin.is_fault);
         taken.push(at);
         list.pins.push(pin.number);
         let BoundingBox { min, max } = BoundingBox::around(at, PIN_RADIUS);
@@ -117,7 +130,9 @@ fn draw_removed(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: N
 /// Draws a timer that runs down at a node's top right corner, with its name.
 fn draw_wait(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, id: NodeId, (name, left): (&str, f32)) {
     const RADIUS: f32 = 11.0;
-    let Some(at) = corner(scene, id, 1.0) else { return };
+    let Some(mut at) = corner(scene, id, 1.0) else { return };
+    at.x = at.x.min(scene.view.width - RADIUS - 3.0);
+    at.y = at.y.max(RADIUS + 3.0);
     layer.circle(at, RADIUS + 2.0, Some(ColorRole::Paper), Some(Pen::new(ColorRole::Warn, 1.25)));
     layer.items.push(Item::Arc { at, radius: RADIUS * 0.6, turn: left, pen: Pen::new(ColorRole::Warn, RADIUS * 0.55) });
     placer.place_near(layer, RADIUS + 5.0, &Text { weight: 600, ..Text::label(at, name, ColorRole::WarnText) });
@@ -136,21 +151,32 @@ fn covers_text(list: &DisplayList, at: Point) -> bool {
     list.ground.texts.iter().chain(&list.live.texts).any(|text| text.bounds().overlaps(&pin))
 }
 
-/// Draws a pin clear of those that are `taken`, and of texts where it can be. Returns its center.
-fn draw_pin(scene: &Scene, placer: &TextPlacer, list: &mut DisplayList, pin: &Pin, taken: &[Point]) -> Option<Point> {
+/// Returns the link of a pin, or the lane of its message.
+fn path_of(scene: &Scene, pin: &Pin) -> Option<Path> {
+    let path = scene.path(pin.from, pin.to?)?;
+    let (_, dx, dy) = path.at(0.5);
+    let lane = |at: Point| at.offset(-dy, dx, if pin.is_hop { ARROW_OFFSET } else { 0.0 });
+    Some(Path { from: lane(path.from), control: lane(path.control), to: lane(path.to), ..path })
+}
+
+/// Returns a center for a pin that is clear of those that are `taken`, and if it can be, of texts and of arrows' tips.
+fn place_pin(
+    scene: &Scene,
+    placer: &TextPlacer,
+    list: &DisplayList,
+    pin: &Pin,
+    taken: &[Point],
+    tips: &[Point],
+) -> Option<Point> {
+    let spares_tips = |at: &Point| tips.iter().all(|tip| tip.distance(*at) > PIN_RADIUS + TIP_RADIUS);
     let is_free = |at: &Point| taken.iter().all(|other| other.distance(*at) > 2.0 * PIN_RADIUS);
     let hides_nothing = |at: &Point| {
         let BoundingBox { min, max } = BoundingBox::around(*at, PIN_RADIUS * 0.7);
-        is_free(at) && placer.is_free(min, max)
+        is_free(at) && spares_tips(at) && placer.is_free(min, max)
     };
-    let at = match pin.to.and_then(|to| scene.path(pin.from, to)) {
+    let at = match path_of(scene, pin) {
         Some(path) => {
             let (_, dx, dy) = path.at(0.5);
-            let lane = |at: Point| at.offset(-dy, dx, if pin.is_hop { ARROW_OFFSET } else { 0.0 });
-            let path = Path { from: lane(path.from), control: lane(path.control), to: lane(path.to), ..path };
-            if pin.is_hop {
-                draw_arrow(&mut list.live, &path, pin_color(pin.is_fault), pin.is_lost);
-            }
             let mut places = Vec::new();
             for aside in [3.0, 2.0 * PIN_RADIUS, -2.0 * PIN_RADIUS] {
                 places.extend([0.42, 0.62, 0.24, 0.8, 0.12].map(|t| path.at(t).0.offset(-dy, dx, aside)));
@@ -175,22 +201,28 @@ fn draw_pin(scene: &Scene, placer: &TextPlacer, list: &mut DisplayList, pin: &Pi
                 (1..if has_card { 1 } else { 4u8 }).map(|step| first.offset(2.1, 0.0, PIN_RADIUS * f32::from(step)));
             let right = right.filter(|at| at.x + PIN_RADIUS < scene.view.width);
             let places: Vec<Point> = down.chain(right).chain(left.clone().take(2)).chain(others).chain(left).collect();
-            let is_clear = |at: &&Point| is_free(at) && !covers_text(list, **at);
+            let is_clear = |at: &&Point| is_free(at) && spares_tips(at) && !covers_text(list, **at);
             *places.iter().find(is_clear).or_else(|| places.iter().find(|at| is_free(at)))?
         }
     };
-    let at = Point::new(clamp(at.x, PIN_RADIUS, scene.view.width - PIN_RADIUS), at.y.max(PIN_RADIUS));
-    draw_number(&mut list.over, at, PIN_RADIUS, pin.number, pin.is_fault);
-    Some(at)
+    Some(Point::new(clamp(at.x, PIN_RADIUS, scene.view.width - PIN_RADIUS), at.y.max(PIN_RADIUS)))
 }
 
-/// Draws the way of a message. That of a lost one ends in a cross.
-fn draw_arrow(layer: &mut Layer, path: &Path, color: ColorRole, is_lost: bool) {
-    let (tip, dx, dy) = path.at(if is_lost { 0.85 } else { 1.0 });
-    layer.path(&path.split(if is_lost { 0.85 } else { 0.98 }).0, Pen::new(color, 2.0));
-    if is_lost {
-        return layer.cross(tip, 5.0, Pen::new(color, 2.5));
+/// Draws the way of a message, up to the queue that it joins. That of a lost one ends in a cross. Returns the middle of its tip.
+fn draw_arrow(list: &mut DisplayList, path: &Path, pin: &Pin) -> Point {
+    let is_clear =
+        |end: &f32| list.dots.iter().all(|dot| Point::new(dot.x, dot.y).distance(path.at(*end).0) > TIP_RADIUS);
+    let longest = if pin.is_lost { 0.85 } else { 1.0 };
+    let end = (0..8_u8).map(|step| longest - 0.06 * f32::from(step)).find(is_clear).unwrap_or(longest);
+    let (tip, dx, dy) = path.at(end);
+    let color = pin_color(pin.is_fault);
+    if pin.is_lost {
+        list.live.path(&path.split(end).0, Pen::new(color, 2.0));
+        list.live.cross(tip, TIP_RADIUS, Pen::new(color, 2.5));
+        return tip;
     }
-    let base = tip.offset(dx, dy, -10.0);
-    layer.polygon([tip, base.offset(-dy, dx, 4.5), base.offset(dy, -dx, 4.5)], Some(color), None);
+    list.live.path(&path.split(end - 0.02).0, Pen::new(color, 2.0));
+    let base = tip.offset(dx, dy, -2.0 * TIP_RADIUS);
+    list.live.polygon([tip, base.offset(-dy, dx, 4.5), base.offset(dy, -dx, 4.5)], Some(color), None);
+    tip.mix(base, 0.5)
 }

@@ -211,7 +211,7 @@ fn draw_trip(scene: &Scene, trip: &Trip, path: &Path, is_quiet: bool, list: &mut
         list.live.circle(at, 1.6 * radius, None, Some(Pen::new(dot.ink, 1.2)));
     }
     // On a board, the lane shows the direction.
-    if !is_quiet && !trip.is_held && scene.layout.tiers_between(leg.from, leg.to) != Some(1) {
+    if !is_quiet && !trip.is_held && !scene.layout.are_in_adjacent_tiers(leg.from, leg.to) {
         dot.arrow = view.paused || view.reduced_motion;
         if !dot.arrow && leg.role != MessageRole::Beat && !scene.is_road(leg.from, leg.to) {
             dot.tail = (trip.progress * path.length()).min(MAX_TAIL_LENGTH * scene.scale.clamp(0.45, 1.3));

@@ -144,8 +144,10 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut crate::scene::TextPlace
     let carriers = carriers(scene, list);
     let carrier_of = |tag: &Tag| carriers.iter().find(|carrier| carrier.record == tag.record);
     list.tags.retain(|tag| !is_still && carrier_of(tag).is_some_and(|carrier| carrier.text == tag.text));
-    // A story cannot do without its labels, so one that found no room on any link gets a second turn.
-    let turns = [false].into_iter().chain(scene.narration.is_narrated.then_some(true));
+    // A lesson's story cannot do without its labels, so one that found no room on any link gets a second turn.
+    // The captions of a followed request name each message.
+    let needs_labels = scene.narration.is_narrated && scene.narration.footer.totals.is_empty();
+    let turns = [false].into_iter().chain(needs_labels.then_some(true));
     for (may_cover, carrier) in turns.flat_map(|turn| carriers.iter().map(move |carrier| (turn, carrier))) {
         let is_readable = scene.view.paused
             || carrier.seconds_left >= reading_seconds(&carrier.text)
