@@ -140,11 +140,14 @@ pub fn sort_for_list(requests: &[Request], slowest: bool, until: Time, now: Time
     listed
 }
 
-/// Returns a request's spans in depth-first order. Among siblings, those on the critical path come first, and the rest
-/// follow in send order.
+/// Returns a request's spans in depth-first order. Its attempts are in send order. Among other siblings, those on the
+/// critical path come first.
 pub fn rows(spans: &[Span], root: u32, path: &[PathSegment]) -> Vec<Row> {
     let is_off_path = |index: u32| !path.iter().any(|segment| segment.span == index);
-    let child_entry = |index: u32| Some((spans[index as usize].parent?, is_off_path(index), index));
+    let child_entry = |index: u32| {
+        let parent = spans[index as usize].parent?;
+        Some((parent, parent != root && is_off_path(index), index))
+    };
     let mut children: Vec<(u32, bool, u32)> = trace_spans(spans, root).into_iter().filter_map(child_entry).collect();
     children.compact_sort();
     let mut rows = Vec::new();

@@ -448,9 +448,9 @@ impl<'a> Waterfall<'a> {
         let below = self.rows.len().saturating_sub(self.first_row + self.row_capacity);
         match (self.first_row, below) {
             (0, 0) => None,
-            (0, below) => Some(tr!("{below} rows below")),
-            (above, 0) => Some(tr!("{above} rows above")),
-            (above, below) => Some(tr!("{above} rows above, {below} below")),
+            (0, below) => Some(tr_count!(below, "{} row below", "{} rows below")),
+            (above, 0) => Some(tr_count!(above, "{} row above", "{} rows above")),
+            (above, below) => Some(tr!("{above} above, {below} below")),
         }
     }
 
