@@ -188,7 +188,10 @@ impl Redesign {
     pub fn describe(&self, group: &str) -> String {
         match self {
             Redesign::Add(part) => tr!("add {} at {group}", part.noun()),
-            Redesign::Remove(part) if part.noun().contains(group) => tr!("remove {node}", node = part.noun()),
+            // These parts are groups of their own.
+            Redesign::Remove(Part::Balancer | Part::Cache | Part::Queue | Part::Limiter | Part::Autoscaler) => {
+                tr!("remove {node}", node = group)
+            }
             Redesign::Remove(part) => tr!("remove {} at {group}", part.noun()),
             Redesign::Arrow { callee, setting, value } => {
                 let (field, value) = call_settings_kind().spell_setting(setting, value, Spelling::Standard);

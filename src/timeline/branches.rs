@@ -4,9 +4,10 @@
 use std::rc::Rc;
 
 use crate::model::World;
-use crate::scenario::{Document, SimAction};
+use crate::scenario::SimAction;
 use crate::sim::{Micros, NodeNames, RecordId, Time};
 
+use super::Timeline;
 use super::marks::MarkTrack;
 use super::moment::{SavedBranch, TimedAction};
 use super::snapshots::is_on_branch;
@@ -47,9 +48,9 @@ impl Branch {
         &self.actions
     }
 
-    /// Describes an action like [`describe_action`](Self::describe_action), with the document's titles and display names.
-    pub(crate) fn describe_standard(&self, index: usize, document: &Document) -> String {
-        self.describe_in(index, Some(document))
+    /// Describes an action like [`describe_action`](Self::describe_action), with the titles and names that the canvas shows.
+    pub(crate) fn describe_standard(&self, index: usize, timeline: &Timeline) -> String {
+        self.describe_in(index, Some(timeline))
     }
 
     /// Describes the action at an index.
@@ -57,10 +58,10 @@ impl Branch {
         self.describe_in(index, None)
     }
 
-    fn describe_in(&self, index: usize, document: Option<&Document>) -> String {
+    fn describe_in(&self, index: usize, timeline: Option<&Timeline>) -> String {
         let Some(timed) = self.actions.get(index) else { return String::new() };
         let message = self.contexts.get(index).and_then(|context| context.message.as_deref());
-        let shown = document.map(|document| timed.act.for_display(document));
+        let shown = timeline.map(|timeline| timeline.for_display(&timed.act));
         shown.as_ref().unwrap_or(&timed.act).describe_with(message)
     }
 
@@ -70,10 +71,10 @@ impl Branch {
     }
 
     /// Describes the undo group that starts at an index.
-    pub(super) fn describe_group(&self, index: usize, document: Option<&Document>) -> String {
+    pub(super) fn describe_group(&self, index: usize, timeline: Option<&Timeline>) -> String {
         match self.contexts.iter().skip(index + 1).take_while(|context| context.joins_previous).count() {
-            0 => self.describe_in(index, document),
-            more => tr!("{} and {more} more", self.describe_in(index, document)),
+            0 => self.describe_in(index, timeline),
+            more => tr!("{} and {more} more", self.describe_in(index, timeline)),
         }
     }
 
@@ -83,21 +84,21 @@ impl Branch {
         self.name_in(None)
     }
 
-    /// Like [`Branch::name`], with the document's titles and display names.
-    pub(crate) fn name_for(&self, document: &Document) -> String {
-        self.name_in(Some(document))
+    /// Like [`Branch::name`], with the titles and names that the canvas shows.
+    pub(crate) fn name_for(&self, timeline: &Timeline) -> String {
+        self.name_in(Some(timeline))
     }
 
-    fn name_in(&self, document: Option<&Document>) -> String {
+    fn name_in(&self, timeline: Option<&Timeline>) -> String {
         let own_actions = self.actions.get(self.shared..).unwrap_or_default();
         let dragged = own_actions.windows(2).take_while(|pair| {
             pair[1].at.since(pair[0].at) <= MAX_DRAG_GAP && sets_same_parameter(&pair[0].act, &pair[1].act)
         });
         let first = self.shared + dragged.count();
         match (self.actions.get(first), self.parent) {
-            (Some(_), _) => self.describe_group(first, document),
+            (Some(_), _) => self.describe_group(first, timeline),
             (None, _) if first > 0 => {
-                tr!("no actions after {}", self.describe_group(self.group_start(first - 1), document))
+                tr!("no actions after {}", self.describe_group(self.group_start(first - 1), timeline))
             }
             (None, Some(_)) => "no actions".to_owned(),
             (None, None) => "original run".to_owned(),

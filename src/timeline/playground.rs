@@ -28,7 +28,10 @@ impl Timeline {
 
     /// Returns an action with the names that the canvas shows.
     pub(crate) fn for_display(&self, action: &SimAction) -> SimAction {
-        let Some(playground) = self.playground() else { return action.for_display(&self.document) };
+        let Some(playground) = self.playground() else {
+            let names = self.step_of_lesson().and_then(|step| self.document.display_names_in(step)).unwrap_or_default();
+            return action.clone().map_targets(|target| names.of_node(target).into_owned()).for_display(&self.document);
+        };
         let mut action = action.clone();
         if let SimAction::Add { what, .. } = &mut action
             && let Some(group) = self.document.groups.iter().find(|group| group.name == *what)

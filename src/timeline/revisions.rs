@@ -49,7 +49,7 @@ impl Timeline {
             return Err(reason);
         }
         Rc::make_mut(&mut self.branches.current_mut().actions).extend(later);
-        let description = self.branch().describe_standard(self.next_action - 1, &self.document);
+        let description = self.branch().describe_standard(self.next_action - 1, self);
         self.record(Revision { description, actions: before });
         Ok(())
     }

@@ -67,7 +67,7 @@ impl Timeline {
             return Some(revision.description.clone());
         }
         let branch = self.branch();
-        Some(branch.describe_group(branch.group_start(self.next_action.checked_sub(1)?), Some(self.document())))
+        Some(branch.describe_group(branch.group_start(self.next_action.checked_sub(1)?), Some(self)))
     }
 
     /// Describes what a redo would reapply.
@@ -90,7 +90,7 @@ impl Timeline {
         let contexts = branch.contexts[start..].to_vec();
         let cursor = self.switch_or_fork(remaining, |tree| tree.fork(actions[0].at, start, contexts[0].last_record));
         self.redo_stack.push(RedoEntry {
-            description: branch.describe_group(start, Some(self.document())),
+            description: branch.describe_group(start, Some(self)),
             actions: actions.to_vec(),
             contexts,
         });

@@ -448,7 +448,7 @@ impl Player {
             Some(cursor) => {
                 self.enter_branch(
                     cursor,
-                    tr!("Switched to branch: {}.", self.timeline.branch().name_for(self.timeline.document())),
+                    tr!("Switched to branch: {}.", self.timeline.branch().name_for(&self.timeline)),
                 );
             }
             None => self.notices.warn("That branch is no longer available."),

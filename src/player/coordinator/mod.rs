@@ -79,6 +79,7 @@ pub struct Player {
     tools: tools::Tools,
     pub(super) play: Play,
     pub(super) narrator: Narrator,
+    left_result: Option<Box<story::LeftResult>>,
     workspace: Workspace,
     clock: Option<Clock>,
     pub(super) notices: Notices,

@@ -229,6 +229,7 @@ impl Player {
             tools: Default::default(),
             play: Default::default(),
             narrator: Default::default(),
+            left_result: None,
             workspace: Workspace::default(),
             clock: None,
             notices: Notices::default(),

@@ -5,11 +5,12 @@ use std::rc::Rc;
 use crate::link::{FOLLOW_VIEW, SelectedItem, ViewState};
 use crate::model::state::{LATENCY_PANEL, Widget, format_duration};
 use crate::player::action::{Action, Severity, StoryAction};
+use crate::player::panels::guide::{GuideModel, guide};
 use crate::player::parts::Planning;
 use crate::player::queries::narration::Shot;
 use crate::player::queries::{evidence, result};
 use crate::scenario::Experiment;
-use crate::scene::{DisplayList, Point, Target};
+use crate::scene::{DisplayList, Focus, Point, Target};
 use crate::sim::{Micros, RecordId, Time, format_time};
 use crate::story::{Brief, Goal, Pace, Planner, RequestPick, Story};
 use crate::timeline::{Cursor, Moment, Timeline};
@@ -21,16 +22,27 @@ const RESULT_SLACK_SECONDS: f64 = 0.1;
 /// A click chooses the request of a latency plot within this many pixels.
 const PICK_DISTANCE: f32 = 24.0;
 
+/// The result of a step, which stays in its panel while the cursor has gone back to follow a request.
+pub(super) struct LeftResult {
+    cursor: Cursor,
+    model: GuideModel,
+}
+
 impl Player {
     fn brief(&self, goal: Goal) -> Brief {
-        let (hidden, stacked) = self.viewport.undrawn_groups();
+        let (mut hidden, mut stacked) = self.viewport.undrawn_groups();
+        let mut relays = self.viewport.relays().to_vec();
+        // A step's captions are written for the parts that it shows.
+        if self.tools.shows_hidden && matches!(goal, Goal::Experiment(_)) {
+            Focus { hidden, stacked, relays, .. } = self.authored_focus();
+        }
         let titles = self.viewport.group_titles().clone();
         Brief {
             goal,
             speed: self.speed(),
             hidden,
             stacked,
-            relays: self.viewport.relays().to_vec(),
+            relays,
             titles,
             subject: self.viewport.subject(),
             is_repeat: matches!(goal, Goal::Experiment(_)) && !self.guide.attempt.earlier_tests.is_empty(),
@@ -149,6 +161,9 @@ impl Player {
         if !self.state.seeker.is_seeking() {
             self.narrator.request.take_if(|story| !(story.from..=story.to).contains(&now));
         }
+        if !self.is_watching() {
+            self.left_result = None;
+        }
         match self.held_story().or(self.concluding_story()).and_then(|story| story.hold) {
             None => self.narrator.review = None,
             Some(hold) if hold < now && self.narrator.review.is_none() => {
@@ -237,6 +252,15 @@ impl Player {
     /// Returns whether a request is being followed.
     pub fn is_following(&self) -> bool {
         self.narrator.request.is_some()
+    }
+
+    /// Returns whether the cursor has gone back to follow a request, or is about to. What offered it stays as it was.
+    pub(in crate::player) fn is_watching(&self) -> bool {
+        self.is_following() || self.narrator.wanted_request.is_some()
+    }
+
+    pub(crate) fn left_result(&self) -> Option<&GuideModel> {
+        Some(&self.left_result.as_ref()?.model)
     }
 
     /// Returns the words beside the clock, if playback is not at its constant speed.
@@ -331,7 +355,10 @@ impl Player {
             StoryAction::FollowRecord(record, at) => self.follow(RequestPick::Record(record, at)),
             StoryAction::StopFollowing => {
                 self.narrator.request = None;
-                if self.has_play_frame() {
+                if let Some(result) = self.left_result.take() {
+                    self.state.playback.stop(&mut self.timeline);
+                    self.start_seek(result.cursor);
+                } else if self.has_play_frame() {
                     self.state.playback.play_forward(&mut self.timeline);
                 }
             }
@@ -347,6 +374,10 @@ impl Player {
     }
 
     fn follow(&mut self, pick: RequestPick) {
+        if self.left_result.is_none() && self.step_phase() == StepPhase::Finished {
+            let cursor = self.timeline.cursor();
+            self.left_result = guide(self).map(|model| Box::new(LeftResult { cursor, model }));
+        }
         self.notices.clear_transient();
         self.notices.dismiss_by_button(|action| matches!(action, Action::Story(_)));
         self.narrator.wanted_request = Some(Goal::Request(pick));
@@ -397,6 +428,7 @@ impl Player {
     }
 
     fn offer_latency(&mut self, at: Time, latency: Micros) {
+        self.viewport.selection().clear();
         let text = tr!("A request that took {}, at {} s.", format_duration(latency), format_time(at));
         self.notices.dismiss_by_button(|action| matches!(action, Action::Story(_)));
         self.notices.push_with_button(

@@ -73,7 +73,7 @@ fn performed_actions(timeline: &Timeline) -> Vec<String> {
         if let Some(position) = skipped.iter().position(|other| other.at == action.at && other.action == action.act) {
             skipped.remove(position);
         } else {
-            let description = timeline.branch().describe_standard(index, timeline.document());
+            let description = timeline.branch().describe_standard(index, timeline);
             performed.push(format!("{} s: {description}", format_time(action.at)));
         }
     }

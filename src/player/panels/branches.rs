@@ -35,7 +35,7 @@ pub fn branch_rows(player: &Player) -> Vec<BranchRow> {
         let row = rows.len();
         rows.push(BranchRow {
             id: branch.id,
-            name: branch.name_for(timeline.document()),
+            name: branch.name_for(timeline),
             from: branch.from,
             until: branch.reached,
             parent,

@@ -74,6 +74,9 @@ impl ResultModel {
 
 /// Returns the state of the open step, if the run is its experiment.
 pub fn guide(player: &Player) -> Option<GuideModel> {
+    if let Some(model) = player.left_result() {
+        return Some(model.clone());
+    }
     let (timeline, attempt) = (player.timeline(), &player.guide().attempt);
     let experiment = timeline.run().experiment()?;
     let (step, phase) = (experiment.step(), player.step_phase());

@@ -240,11 +240,6 @@ impl Player {
         }
     }
 
-    /// Returns whether the cursor has gone back to follow a request. The answer that offered it stays as it was.
-    fn is_watching(&self) -> bool {
-        self.is_following() || self.narrator.wanted_request.is_some()
-    }
-
     /// Works for the rest of a frame that began at this wall-clock time. Returns whether there was work to do.
     pub(in crate::player) fn advance_play(&mut self, frame_start: Option<f64>) -> bool {
         for slice in 1..=MAX_SLICES {

@@ -1,9 +1,12 @@
 //! A moment has one picture, whatever is around it.
 
 use faultline::link;
-use faultline::player::{Action, CompareAction, GuideAction, Player, TraceAction, ViewAction};
+use faultline::player::{
+    Action, CompareAction, GuideAction, Player, StoryAction, TraceAction, ViewAction, branch_rows, guide,
+};
 use faultline::scenario::builtins;
 use faultline::scene::{DisplayList, HitArea, Item, Outline, Target};
+use faultline::sim::{Micros, Time};
 use faultline::views::ViewKind;
 
 use super::state_view::label_problems;
@@ -219,4 +222,67 @@ fn the_trace_opens_at_the_message_that_a_step_delayed_and_so_does_slowest() {
     }
     player.dispatch(crate::shared::player::kill("Ana"));
     assert!(!player.playing(), "with the tools open, an action leaves the result paused");
+}
+
+fn finished_first_step() -> Player {
+    let mut player = in_app("1.chat");
+    player.dispatch(Action::Resize(934.0, 430.0));
+    player.dispatch(Action::Guide(GuideAction::Act));
+    while player.frame(0.1) {}
+    player
+}
+
+#[test]
+fn a_step_keeps_its_result_while_a_request_is_followed_and_returns_to_it() {
+    let mut player = finished_first_step();
+    let (result, end) = (guide(&player), player.timeline().now());
+    let slowest = StoryAction::FollowLatency(Time(9_400_000), Micros::ms(3_400));
+    player.dispatch(Action::Story(slowest));
+    let mut has_gone_back = false;
+    while player.frame(0.1) {
+        has_gone_back |= player.is_following() && player.timeline().now() < end;
+        assert_eq!(guide(&player), result);
+        let mut list = DisplayList::default();
+        player.draw(&mut list);
+        let has_successor = player.timeline().run().world.find("server-2").is_some();
+        assert!(has_successor || !texts(&list).contains(&"server-2"), "it is drawn before it exists");
+    }
+    assert!(has_gone_back);
+    player.dispatch(Action::Story(StoryAction::StopFollowing));
+    while player.frame(0.1) {}
+    assert_eq!((guide(&player), player.timeline().now()), (result, end));
+}
+
+#[test]
+fn a_step_has_the_same_captions_with_its_hidden_parts_shown() {
+    let captions = |shows_hidden| {
+        let mut player = in_app("1.chat");
+        player.dispatch(Action::ShowHidden(shows_hidden));
+        player.dispatch(Action::Guide(GuideAction::Act));
+        while player.frame(0.1) {}
+        let list = draw(&mut player, 934.0, 430.0);
+        Vec::from_iter(list.over.texts.into_iter().map(|text| text.text).filter(|text| text.len() > 20))
+    };
+    assert!(captions(false).iter().any(|text| text.starts_with("Ana’s phone waits")));
+    assert_eq!(captions(true), captions(false));
+}
+
+#[test]
+fn a_branch_has_the_names_of_the_step() {
+    let mut player = finished_first_step();
+    player.dispatch(Action::Seek(Time(5_000_000)));
+    while player.advance_seek() {}
+    player.dispatch(crate::shared::player::kill("Ana"));
+    let names = Vec::from_iter(branch_rows(&player).into_iter().map(|row| row.name));
+    assert_eq!(names, ["kill server-1", "kill Ana"]);
+}
+
+#[test]
+fn the_first_step_has_the_same_bodies_on_a_phone_from_its_question_to_its_result() {
+    for mut player in [in_app("1.chat"), finished_first_step()] {
+        let list = draw(&mut player, 390.0, 270.0);
+        let is_icon =
+            |item: &Item| matches!(item, Item::Shape { outline: Outline::Circle { radius, .. }, .. } if *radius > 10.0);
+        assert!(!list.ground.items.iter().any(is_icon));
+    }
 }

@@ -63,7 +63,9 @@ impl Viewport {
             && !matches!(self.plan.layout, LayoutKind::Force | LayoutKind::Map)
             && !self.layout.has_lanes()
             || !self.focus.columns.is_empty();
-        let gone = self.staging.featured.iter().filter(|id| can_respace && world.node(**id).is_none());
+        // After a rewind, the world also knows the names of nodes that are yet to come.
+        let is_gone = |id: NodeId| (id.0 as usize) < world.placed() && world.node(id).is_none();
+        let gone = self.staging.featured.iter().filter(|id| can_respace && is_gone(**id));
         gone.filter_map(|id| Some((*id, world.group_index(*id)?))).collect()
     }
 

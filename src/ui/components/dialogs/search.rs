@@ -72,7 +72,12 @@ pub fn SearchDialog() -> Html {
                 for name in matches.iter().copied() {
                     <li key={name}>
                         <Button id={format!("open-{name}")} onclick={open.reform(move |_| name)}>
-                            <b>{ lang.text(title(name)) }</b><span>{ lang.text(if is_left(name) { "Back to your run" } else { category(name) }) }</span>
+                            <b>{ lang.text(title(name)) }</b>
+                            if is_left(name) {
+                                <span class="resume">{ lang.text("Back to your run") }</span>
+                            } else {
+                                <span>{ lang.text(category(name)) }</span>
+                            }
                         </Button>
                     </li>
                 }

@@ -114,7 +114,7 @@ fn use_reading_position(heading: &NodeRef, outcome: &NodeRef) {
             dom::focus_ref(heading);
         }
     });
-    let phase = use_selector(|player| player.step_phase());
+    let phase = use_selector(shown_phase);
     use_effect_with((phase, outcome.clone()), |(phase, outcome)| {
         // An embed must not take the focus from its page.
         let is_lost = dom::focused_element().is_none() && gloo::utils::document().has_focus().unwrap_or(false);
@@ -122,7 +122,7 @@ fn use_reading_position(heading: &NodeRef, outcome: &NodeRef) {
             dom::focus_ref(outcome);
         }
     });
-    let has_result = use_selector(|player| player.step_phase() == StepPhase::Finished);
+    let has_result = use_selector(|player| shown_phase(player) == StepPhase::Finished);
     use_effect_with((has_result, outcome.clone()), |(has_result, outcome)| {
         let outcome = outcome.cast::<Element>().filter(|_| *has_result);
         // Unlike `scrollIntoView`, this leaves the page around an embed alone.
@@ -194,4 +194,8 @@ fn Outcome(OutcomeProps { result, is_challenge }: &OutcomeProps) -> Html {
             }
         </>
     }
+}
+
+fn shown_phase(player: &crate::player::Player) -> StepPhase {
+    player.left_result().map_or_else(|| player.step_phase(), |model| model.phase)
 }

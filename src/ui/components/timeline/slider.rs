@@ -34,11 +34,7 @@ pub fn TimeSlider() -> Html {
     };
     let actions = timeline.actions().iter().take(MAX_MARKERS).enumerate();
     let actions = actions.map(|(index, action)| {
-        marker(
-            "act",
-            action.at,
-            &tr!("your action: {}", timeline.branch().describe_standard(index, timeline.document())),
-        )
+        marker("act", action.at, &tr!("your action: {}", timeline.branch().describe_standard(index, timeline)))
     });
     // Of overlapping markers of one kind, only the first is drawn.
     let mut previous = None;
