@@ -83,7 +83,10 @@ fn handles<'a>(scene: &'a Scene) -> impl Iterator<Item = (NodeId, Point)> + 'a {
         let members = scene.world.members(index);
         let id = *members.get(members.len() / 2)?;
         let sprite = scene.sprite(id)?;
-        Some((id, sprite.at.offset(1.0, 0.0, scene.half_size(sprite).0 + HANDLE_RADIUS - 1.0)))
+        let x = sprite.at.x + scene.half_size(sprite).0 + HANDLE_RADIUS - 1.0;
+        // The handle of a node at the canvas's edge moves onto that node.
+        let limit = scene.view.width.max(sprite.at.x + scene.half_size(sprite).0) - HANDLE_RADIUS - 1.0;
+        Some((id, Point::new(x.min(limit), sprite.at.y)))
     })
 }
 

@@ -66,7 +66,7 @@ pub(in crate::scene) fn draw(scene: &Scene, placer: &mut TextPlacer, list: &mut 
         if pin.is_hop
             && let Some(path) = path_of(scene, pin)
         {
-            tips.push(draw_arrow(list, &path, pin));
+            tips.push(draw_arrow(scene, list, &path, pin));
         }
     }
     for pin in pins {
@@ -208,10 +208,13 @@ fn place_pin(
     Some(Point::new(clamp(at.x, PIN_RADIUS, scene.view.width - PIN_RADIUS), at.y.max(PIN_RADIUS)))
 }
 
-/// Draws the way of a message, up to the queue that it joins. That of a lost one ends in a cross. Returns the middle of its tip.
-fn draw_arrow(list: &mut DisplayList, path: &Path, pin: &Pin) -> Point {
+/// Draws the way of a message, up to the queue that it joins. That of a lost one ends in a cross.
+/// Returns the middle of its tip.
+fn draw_arrow(scene: &Scene, list: &mut DisplayList, path: &Path, pin: &Pin) -> Point {
+    // Before the result, passing dots would make it flicker.
+    let queued = if scene.narration.is_held { &list.dots[..] } else { &[] };
     let is_clear =
-        |end: &f32| list.dots.iter().all(|dot| Point::new(dot.x, dot.y).distance(path.at(*end).0) > TIP_RADIUS);
+        |end: &f32| queued.iter().all(|dot| Point::new(dot.x, dot.y).distance(path.at(*end).0) > 2.0 * TIP_RADIUS);
     let longest = if pin.is_lost { 0.85 } else { 1.0 };
     let end = (0..8_u8).map(|step| longest - 0.06 * f32::from(step)).find(is_clear).unwrap_or(longest);
     let (tip, dx, dy) = path.at(end);

@@ -268,6 +268,21 @@ fn a_step_has_the_same_captions_with_its_hidden_parts_shown() {
 }
 
 #[test]
+fn the_editor_draws_nothing_beyond_the_right_edge_of_a_phone() {
+    let mut player = Player::from_text("flowchart LR; u((Users)) --> lb[Load balancer] --> api[Orders x3]").unwrap();
+    player.open_in_app();
+    let edit = player.open_edit();
+    player.dispatch(Action::Edit(edit.into()));
+    let mut right_edges = Vec::new();
+    for item in draw(&mut player, 390.0, 300.0).over.items {
+        if let Item::Shape { outline: Outline::Circle { at, radius }, .. } = item {
+            right_edges.push(at.x + radius);
+        }
+    }
+    assert!(right_edges.len() == 3 && right_edges.iter().all(|x| *x <= 390.0), "{right_edges:?}");
+}
+
+#[test]
 fn a_branch_has_the_names_of_the_step() {
     let mut player = finished_first_step();
     player.dispatch(Action::Seek(Time(5_000_000)));
