@@ -316,19 +316,8 @@ mod tests {
     fn a_mark_contrasts_with_the_fill_of_its_dot() {
         let colors = |hollow: bool| {
             let mut svg = SvgWriter::new(Palette::new(Some(Theme::Light)));
-            svg.write_dot(&Dot {
-                x: 0.0,
-                y: 0.0,
-                dx: 1.0,
-                dy: 0.0,
-                radius: 5.0,
-                tail: 0.0,
-                ink: ColorRole::Text,
-                hollow,
-                arrow: false,
-                mark: Mark::Minus,
-                record: crate::sim::RecordId(1),
-            });
+            let dot = Dot::plain(Point::default(), 5.0, ColorRole::Text, crate::sim::RecordId(1));
+            svg.write_dot(&Dot { hollow, mark: Mark::Minus, ..dot });
             let attribute = |element: &str, name: &str| {
                 let (_, element) = svg.output.split_once(element)?;
                 Some(element.split_once(name)?.1.split('"').nth(1)?.to_owned())

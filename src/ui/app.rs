@@ -9,7 +9,7 @@ use crate::scene::Target;
 
 use super::canvas::Renderer;
 use super::components::{EmbedPage, EmbeddedPlay, EmbeddedStep, LanguageOffer, Page};
-use super::hooks::{LanguageProvider, SessionProvider, WorkspaceProvider};
+use super::hooks::{LanguageProvider, WorkspaceProvider};
 use super::i18n::Language;
 use super::session::Session;
 use super::settings::Settings;
@@ -31,13 +31,13 @@ pub fn App(AppProps { session, is_embed, language, clicked, children }: &AppProp
     let renderer = (*use_state(|| Renderer::new(session.clone(), *is_embed))).clone();
 
     html! {
-        <SessionProvider {session}>
+        <ContextProvider<Session> context={session}>
             <ContextProvider<Rc<Renderer>> context={renderer}>
                 <LanguageProvider initial={*language}>
                     <WorkspaceProvider clicked={*clicked}>{ children.clone() }</WorkspaceProvider>
                 </LanguageProvider>
             </ContextProvider<Rc<Renderer>>>
-        </SessionProvider>
+        </ContextProvider<Session>>
     }
 }
 

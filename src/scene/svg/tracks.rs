@@ -74,26 +74,12 @@ impl Tracks {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scene::{ColorRole, Mark};
+    use crate::scene::ColorRole;
 
     fn follow(samples: &[(u32, f32)]) -> Vec<Vec<(u32, f32)>> {
         let mut tracks = Tracks::default();
         for (frame, x) in samples.iter().copied() {
-            let (ink, mark, record) = (ColorRole::Text, Mark::None, RecordId(1));
-            let dot = Dot {
-                x,
-                y: 0.0,
-                dx: 1.0,
-                dy: 0.0,
-                radius: 5.0,
-                tail: 0.0,
-                ink,
-                hollow: false,
-                arrow: false,
-                mark,
-                record,
-            };
-            tracks.add(frame, &dot);
+            tracks.add(frame, &Dot::plain(Point::new(x, 0.0), 5.0, ColorRole::Text, RecordId(1)));
         }
         let keyframes = |track: &Track| track.keyframes().iter().map(|(frame, at)| (*frame, at.x)).collect();
         tracks.all.iter().map(keyframes).collect()

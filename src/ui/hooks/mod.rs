@@ -30,9 +30,7 @@ pub use layout::{LayoutAction, Tab, use_layout};
 pub use media::{NARROW, use_media_query, use_pointer_wording};
 pub use overlay::{MenuAnchor, MenuKind, Overlay, OverlayHandle, use_overlay};
 pub use pointer::is_drag;
-pub use session::{
-    SessionProvider, use_document, use_edit, use_editor_session, use_selector, use_session, use_session_handle,
-};
+pub use session::{use_document, use_edit, use_editor_session, use_selector, use_session, use_session_handle};
 pub use shortcuts::use_shortcuts;
 pub use stage::use_stage;
 pub use stage_pointer::use_stage_pointer;

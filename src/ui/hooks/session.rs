@@ -9,17 +9,6 @@ use crate::player::{Action, Player};
 use crate::scenario::Document;
 use crate::ui::session::{Event, Session};
 
-#[derive(Properties, PartialEq)]
-pub struct SessionProviderProps {
-    pub session: Session,
-    pub children: Html,
-}
-
-#[component]
-pub fn SessionProvider(SessionProviderProps { session, children }: &SessionProviderProps) -> Html {
-    html! { <ContextProvider<Session> context={session}>{ children.clone() }</ContextProvider<Session>> }
-}
-
 /// Tests whether the player differs from what a component last showed.
 type IsStale = Box<dyn Fn(&Player) -> bool>;
 
@@ -77,7 +66,7 @@ pub fn use_session() -> Session {
 /// Returns the session without subscribing to it, for components that use it only in callbacks.
 #[hook]
 pub fn use_session_handle() -> Session {
-    use_context().expect("a SessionProvider encloses the app")
+    use_context().expect("the app provides the session")
 }
 
 /// Returns a callback that sends an edit to the scenario editor.

@@ -271,7 +271,7 @@ fn a_step_has_the_same_captions_with_its_hidden_parts_shown() {
 fn the_editor_draws_nothing_beyond_the_right_edge_of_a_phone() {
     let mut player = Player::from_text("flowchart LR; u((Users)) --> lb[Load balancer] --> api[Orders x3]").unwrap();
     player.open_in_app();
-    let edit = player.open_edit();
+    let edit = EditCommand::Start(Start::Copy(player.timeline().document().clone()));
     player.dispatch(Action::Edit(edit.into()));
     let mut right_edges = Vec::new();
     for item in draw(&mut player, 390.0, 300.0).over.items {

@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use crate::player::{Action, ChartAction, ChartRange, ViewAction};
-use crate::ui::components::widgets::Button;
+use crate::ui::components::widgets::{Button, toggle_button};
 use crate::ui::hooks::{use_language, use_session};
 use crate::views::ViewKind;
 
@@ -22,12 +22,7 @@ pub fn ChartsPane() -> Html {
 
     let tools = html! {
         for &(window, text) in ChartRange::ALL.iter() {
-            <Button
-                {text}
-                title="Time range of the charts"
-                pressed={player.chart_range() == window}
-                onclick={chart(ChartAction::Back(window))}
-            />
+            { toggle_button(text, "Time range of the charts", player.chart_range() == window, chart(ChartAction::Back(window))) }
         }
     };
 

@@ -10,7 +10,7 @@ use yew::prelude::*;
 use crate::player::{Action, LogCategory, LogFilter, LogRow, log_rows};
 use crate::sim::format_time;
 use crate::ui::browser::dom;
-use crate::ui::components::widgets::{Button, Select, SelectOption, family_class, options};
+use crate::ui::components::widgets::{Button, Select, SelectOption, family_class, options, toggle_button};
 use crate::ui::hooks::{UpdateField, use_copy, use_language, use_session};
 use crate::views::ViewKind;
 
@@ -39,6 +39,7 @@ pub fn Log(LogProps { filter, is_docked }: &LogProps) -> Html {
 
     let nodes = world.nodes().map(|(_, node)| SelectOption::named(&node.name, &node.name));
     let last_record = world.last_record();
+    let toggle_live = filter.update(move |filter, _| filter.until = filter.until.xor(Some(last_record)));
     let copy_rows = copy.reform({
         let rows = rows.clone();
         move |_| rows.iter().map(|row| format!("{} {}\n", format_time(row.time), row.text)).collect()
@@ -64,12 +65,7 @@ pub fn Log(LogProps { filter, is_docked }: &LogProps) -> Html {
                 value={filter.text.clone()}
                 oninput={filter.update(|filter, event: InputEvent| filter.text = dom::input_value(&event))}
             />
-            <Button
-                text="Live"
-                title="Show new lines as events occur"
-                pressed={filter.until.is_none()}
-                onclick={filter.update(move |filter, _| filter.until = filter.until.xor(Some(last_record)))}
-            />
+            { toggle_button("Live", "Show new lines as events occur", filter.until.is_none(), toggle_live) }
             <Button text="Copy" title="Copy the visible lines" onclick={copy_rows} />
         </>
     };

@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use crate::player::{Action, ViewAction};
 use crate::scene::{Hit, HitArea, Target};
-use crate::ui::components::widgets::Button;
+use crate::ui::components::widgets::{Button, symbol_button, toggle_button};
 use crate::ui::hooks::{use_renderer, use_session};
 use crate::views::ViewKind;
 
@@ -18,24 +18,15 @@ pub fn SpaceTimePane() -> Html {
     let renderer = use_renderer();
     let session = use_session();
     let player = session.player();
+    let options = player.space_time_options();
     let look = |action| session.callback(Action::Look(action));
 
     let tools = html! {
         <>
-            <Button
-                text="Events"
-                title="Space events evenly instead of by time (e)"
-                pressed={player.space_time_options().events}
-                onclick={look(ViewAction::Events)}
-            />
-            <Button
-                text="Related"
-                title="Show only the lifelines related to the selected message (o)"
-                pressed={player.space_time_options().related}
-                onclick={look(ViewAction::Related)}
-            />
-            <Button text="−" label="Zoom out" title="Zoom out (u)" onclick={look(ViewAction::Zoom(2.0))} />
-            <Button text="+" label="Zoom in" title="Zoom in (i)" onclick={look(ViewAction::Zoom(0.5))} />
+            { toggle_button("Events", "Space events evenly instead of by time (e)", options.events, look(ViewAction::Events)) }
+            { toggle_button("Related", "Show only the lifelines related to the selected message (o)", options.related, look(ViewAction::Related)) }
+            { symbol_button("−", "Zoom out", "Zoom out (u)", look(ViewAction::Zoom(2.0))) }
+            { symbol_button("+", "Zoom in", "Zoom in (i)", look(ViewAction::Zoom(0.5))) }
             <Button
                 text="Reset"
                 title="Show all lifelines in their original order and reset the zoom"

@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use crate::player::{Action, TraceAction, ViewAction};
 use crate::scene::{Hit, HitArea, Target};
-use crate::ui::components::widgets::Button;
+use crate::ui::components::widgets::{Button, symbol_button, toggle_button};
 use crate::ui::hooks::{use_renderer, use_session};
 use crate::views::ViewKind;
 
@@ -18,38 +18,19 @@ pub fn TracePane() -> Html {
     let renderer = use_renderer();
     let session = use_session();
     let player = session.player();
+    let options = player.trace_options();
     let trace = |action| session.callback(Action::Look(ViewAction::Trace(action)));
     let messages = (!player.playing())
         .then(|| requests_and_rows(&renderer.view_hits(ViewKind::Trace), player.trace_layout().list));
 
     let tools = html! {
         <>
-            <Button
-                text="Slowest"
-                title="Sort requests by slowest instead of latest (l)"
-                pressed={player.trace_options().slowest}
-                onclick={trace(TraceAction::Slowest)}
-            />
-            <Button
-                text="All chains"
-                title="Include background activity, such as timers and heartbeats (o)"
-                pressed={player.trace_options().everyone}
-                onclick={trace(TraceAction::Everyone)}
-            />
-            <Button
-                text="‹"
-                label="Previous request"
-                title="Previous request (Shift+↑)"
-                onclick={trace(TraceAction::Request(-1))}
-            />
-            <Button
-                text="›"
-                label="Next request"
-                title="Next request (Shift+↓)"
-                onclick={trace(TraceAction::Request(1))}
-            />
-            <Button text="−" label="Zoom out" title="Zoom out (u)" onclick={trace(TraceAction::Zoom(2.0, None))} />
-            <Button text="+" label="Zoom in" title="Zoom in (i)" onclick={trace(TraceAction::Zoom(0.5, None))} />
+            { toggle_button("Slowest", "Sort requests by slowest instead of latest (l)", options.slowest, trace(TraceAction::Slowest)) }
+            { toggle_button("All chains", "Include background activity, such as timers and heartbeats (o)", options.everyone, trace(TraceAction::Everyone)) }
+            { symbol_button("‹", "Previous request", "Previous request (Shift+↑)", trace(TraceAction::Request(-1))) }
+            { symbol_button("›", "Next request", "Next request (Shift+↓)", trace(TraceAction::Request(1))) }
+            { symbol_button("−", "Zoom out", "Zoom out (u)", trace(TraceAction::Zoom(2.0, None))) }
+            { symbol_button("+", "Zoom in", "Zoom in (i)", trace(TraceAction::Zoom(0.5, None))) }
             <Button
                 text="Latest"
                 title="Follow the most recently completed request (End)"

@@ -29,6 +29,7 @@ pub fn Chart(ChartProps { model }: &ChartProps) -> Html {
     let definition = metrics.iter().map(define).collect::<Vec<_>>().join("\n");
     let x = |time: f64| fixed((time - start) / (end - start) * WIDTH, 1);
     let y = |value: f64| fixed(HEIGHT - (value / top).clamp(0.0, 1.0) * HEIGHT, 1);
+    let path = |line: &ChartLine| path_data(&mut line.points.iter().copied(), &x, &y);
     let latest: Vec<_> = lines.iter().map(|line| tr!("{} {}", line.name, line.now)).collect();
 
     html! {
@@ -59,10 +60,10 @@ pub fn Chart(ChartProps { model }: &ChartProps) -> Html {
                 <line class="grid" x1="0" x2="280" y1="64" y2="64" />
                 for time in faults { <line class="fault" x1={x(*time)} x2={x(*time)} y1="0" y2="64" /> }
                 for (index, line) in pinned.iter().enumerate() {
-                    <path class={format!("line-{index} pinned")} d={path_data(line, x, y)} />
+                    <path class={format!("line-{index} pinned")} d={path(line)} />
                 }
                 for (index, line) in lines.iter().enumerate() {
-                    <path class={format!("line-{index}")} d={path_data(line, x, y)} />
+                    <path class={format!("line-{index}")} d={path(line)} />
                 }
             </svg>
             <span class="top">{ lang.text(&format!("{}{unit}", *top as u64)) }</span>
@@ -76,10 +77,14 @@ pub fn Chart(ChartProps { model }: &ChartProps) -> Html {
 }
 
 /// Returns SVG path data with a gap at each missing sample.
-fn path_data(line: &ChartLine, x: impl Fn(f64) -> String, y: impl Fn(f64) -> String) -> String {
+pub fn path_data(
+    points: &mut dyn Iterator<Item = (f64, Option<f64>)>,
+    x: &dyn Fn(f64) -> String,
+    y: &dyn Fn(f64) -> String,
+) -> String {
     let mut data = String::new();
     let mut connected = false;
-    for &(time, value) in &line.points {
+    for (time, value) in points {
         match value {
             Some(value) if connected => data += &format!("L{} {}", x(time), y(value)),
             // The zero-length segment makes an isolated sample visible as a dot.

@@ -15,7 +15,7 @@ use crate::ui::browser::dom;
 use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_selector, use_stage};
 
 use super::verdict::Verdict;
-pub use chart::Chart;
+pub use chart::{Chart, path_data};
 use settings::Settings;
 use tabs::{Charts, Events, Experiment, Inspect};
 

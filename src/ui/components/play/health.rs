@@ -6,6 +6,7 @@ use yew::prelude::*;
 
 use crate::player::{FigureModel, health};
 use crate::sim::fixed;
+use crate::ui::components::drawer::path_data;
 use crate::ui::components::verdict::Verdict;
 use crate::ui::hooks::{use_language, use_selector};
 
@@ -35,7 +36,7 @@ pub fn Health() -> Html {
                         <svg viewBox="0 0 120 32" preserveAspectRatio="none" aria-hidden="true">
                             <path class="bad" d={bad_intervals(figure)} />
                             <path class="acted" d={marks.clone()} />
-                            <path d={line(figure)} />
+                            <path d={path_data(&mut figure.history.iter().map(|(at, height, _)| (*at, *height)), &x, &y)} />
                         </svg>
                     }
                 </div>
@@ -49,20 +50,8 @@ fn x(position: f64) -> String {
     fixed(position * WIDTH, 1)
 }
 
-/// Returns the path of a figure's history. It breaks where nothing was measured.
-fn line(figure: &FigureModel) -> String {
-    let mut path = String::new();
-    let mut command = 'M';
-    for (position, height, _) in &figure.history {
-        let Some(height) = height else {
-            command = 'M';
-            continue;
-        };
-        let _ =
-            write!(path, "{command}{} {}", x(*position), fixed(HEIGHT - MARGIN - height * (HEIGHT - 2.0 * MARGIN), 1));
-        command = 'L';
-    }
-    path
+fn y(height: f64) -> String {
+    fixed(HEIGHT - MARGIN - height * (HEIGHT - 2.0 * MARGIN), 1)
 }
 
 /// Returns a rectangle behind each part of the history that was bad.

@@ -2,10 +2,10 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, StopKind, StoryAction};
+use crate::player::{Action, Player, StopKind, StoryAction};
 use crate::sim::{PlainNumber, format_time};
-use crate::ui::components::widgets::{Button, Select, options};
-use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session, use_session_handle};
+use crate::ui::components::widgets::{Button, Select, options, symbol_button};
+use crate::ui::hooks::{Overlay, use_language, use_overlay, use_selector, use_session, use_session_handle};
 
 /// The entry of the speed picker that lets the speed follow the story.
 const AUTO_SPEED: f64 = 0.0;
@@ -47,12 +47,7 @@ pub fn Transport(&TransportProps { has_speed }: &TransportProps) -> Html {
                 />
             }
             if can_step {
-                <Button
-                    text="◀|"
-                    label="Step back"
-                    title="Step back one event (,)"
-                    onclick={session.callback(Action::StepBack)}
-                />
+                { symbol_button("◀|", "Step back", "Step back one event (,)", session.callback(Action::StepBack)) }
                 <Button
                     id="step"
                     text="▶|"
@@ -66,17 +61,12 @@ pub fn Transport(&TransportProps { has_speed }: &TransportProps) -> Html {
                 <span id="pace" class="pace">{ lang.text(&player.pace_note().unwrap_or_default()) }</span>
             }
             if player.is_following() {
-                <Button text="↺" label="Watch it again" title="Watch it again" onclick={session.callback(Action::Story(StoryAction::WatchAgain))} />
+                { symbol_button("↺", "Watch it again", "Watch it again", session.callback(Action::Story(StoryAction::WatchAgain))) }
                 <Button id="stop-following" text="Stop following" onclick={session.callback(Action::Story(StoryAction::StopFollowing))} />
             }
-            if (has_speed || can_step) && !player.is_following() {
-                <SpeedPicker
-                    speeds={player.can_narrate().then_some(AUTO_SPEED).into_iter().chain(player.speeds()).collect::<Vec<_>>()}
-                    current={if player.has_auto_speed() { AUTO_SPEED } else { player.speed() }}
-                />
-            }
+            if (has_speed || can_step) && !player.is_following() { <SpeedPicker /> }
             if player.has_tools() {
-                <JumpControls stop={player.jump_target()} />
+                <JumpControls />
                 <Button
                     text="↶"
                     label="Undo"
@@ -101,16 +91,13 @@ pub fn Transport(&TransportProps { has_speed }: &TransportProps) -> Html {
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct SpeedPickerProps {
-    speeds: Vec<f64>,
-    current: f64,
-}
-
 #[component]
-fn SpeedPicker(SpeedPickerProps { speeds, current }: &SpeedPickerProps) -> Html {
+fn SpeedPicker() -> Html {
     let lang = use_language();
     let session = use_session_handle();
+    let speeds: Vec<f64> =
+        use_selector(|player| player.can_narrate().then_some(AUTO_SPEED).into_iter().chain(player.speeds()).collect());
+    let current = use_selector(|player| if player.has_auto_speed() { AUTO_SPEED } else { player.speed() });
     let label = |speed: f64| match speed {
         AUTO_SPEED => "Auto".to_owned(),
         ..1.0 if ((1.0 / speed).round() * speed - 1.0).abs() < 0.02 => format!("1/{}×", (1.0 / speed).round() as u64),
@@ -123,7 +110,7 @@ fn SpeedPicker(SpeedPickerProps { speeds, current }: &SpeedPickerProps) -> Html 
             <Select<f64>
                 id="speed"
                 options={options(speeds.iter().map(|speed| (*speed, label(*speed))))}
-                value={*current}
+                value={current}
                 onchange={session.callback_with(|speed| match speed {
                     AUTO_SPEED => Action::Story(StoryAction::AutoSpeed),
                     _ => Action::Speed(speed),
@@ -133,37 +120,22 @@ fn SpeedPicker(SpeedPickerProps { speeds, current }: &SpeedPickerProps) -> Html 
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct JumpControlsProps {
-    /// The kind of event to jump to.
-    stop: StopKind,
-}
-
 #[component]
-fn JumpControls(JumpControlsProps { stop }: &JumpControlsProps) -> Html {
+fn JumpControls() -> Html {
+    let stop = use_selector(Player::jump_target);
     let overlay = use_overlay();
     let session = use_session_handle();
 
     html! {
         <span class="stops">
-            <Button
-                text="⟨"
-                label="Previous marker"
-                title="Previous marker ([)"
-                onclick={session.callback(Action::Jump(false))}
-            />
+            { symbol_button("⟨", "Previous marker", "Previous marker ([)", session.callback(Action::Jump(false))) }
             <Select<StopKind>
                 label="Marker type"
                 options={options(StopKind::ALL.iter().copied())}
-                value={*stop}
+                value={stop}
                 onchange={session.callback_with(Action::LookFor)}
             />
-            <Button
-                text="⟩"
-                label="Next marker"
-                title="Next marker (])"
-                onclick={session.callback(Action::Jump(true))}
-            />
+            { symbol_button("⟩", "Next marker", "Next marker (])", session.callback(Action::Jump(true))) }
             <Button
                 id="breaks"
                 text="●"
@@ -171,12 +143,7 @@ fn JumpControls(JumpControlsProps { stop }: &JumpControlsProps) -> Html {
                 title="Breakpoints (B)"
                 onclick={overlay.open_callback(Overlay::Breakpoints)}
             />
-            <Button
-                text="⚑"
-                label="Bookmark"
-                title="Add or remove a bookmark at this time (*)"
-                onclick={session.callback(Action::Bookmark)}
-            />
+            { symbol_button("⚑", "Bookmark", "Add or remove a bookmark at this time (*)", session.callback(Action::Bookmark)) }
         </span>
     }
 }

@@ -57,6 +57,21 @@ pub fn Button(props: &ButtonProps) -> Html {
     }
 }
 
+/// Returns a toolbar's button that shows a symbol.
+pub fn symbol_button(
+    symbol: &'static str,
+    label: &'static str,
+    title: &'static str,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! { <Button text={symbol} {label} {title} {onclick} /> }
+}
+
+/// Returns a toolbar's button that is on or off.
+pub fn toggle_button(text: &'static str, title: &'static str, pressed: bool, onclick: Callback<MouseEvent>) -> Html {
+    html! { <Button {text} {title} {pressed} {onclick} /> }
+}
+
 /// A button whose action reads a form. A field reports its change when it loses the focus, and Yew can deliver the click
 /// before it has rendered that change. So the action runs after the next render.
 #[component]

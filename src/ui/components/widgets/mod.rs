@@ -8,7 +8,7 @@ mod prose;
 mod seek_progress;
 mod select;
 
-pub use button::{Button, FormButton};
+pub use button::{Button, FormButton, symbol_button, toggle_button};
 pub use dialog::Dialog;
 pub use field::{Field, Parameters, format_value};
 pub use icon::IconImage;
