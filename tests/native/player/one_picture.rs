@@ -1,5 +1,6 @@
 //! A moment has one picture, whatever is around it.
 
+use faultline::editor::{EditCommand, Start};
 use faultline::link;
 use faultline::player::{
     Action, CompareAction, GuideAction, Player, StoryAction, TraceAction, ViewAction, branch_rows, guide,
