@@ -101,7 +101,7 @@ impl History {
             None
         };
         model.ok_or_else(|| {
-            let operations = excerpt(&ops.iter().copied().collect::<Vec<_>>().join(", "));
+            let operations = excerpt(&ops.join(", "));
             let models: Vec<&str> = Model::ALL.iter().map(|model| model.name()).collect();
             let hint = if ops.contains(&"txn") { " Transactions need an isolation checker such as Elle." } else { "" };
             tr!(
