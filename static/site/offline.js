@@ -81,7 +81,9 @@ addEventListener("activate", (event) => {
     const old = (await caches.keys()).filter((name) => name.startsWith(OURS) && name !== cacheOf(VERSION));
     // Another window may still show any earlier version, and what it requests later has to match.
     const windows = await clients.matchAll({ type: "window", includeUncontrolled: true });
-    if (windows.length <= 1) await Promise.all(old.map((name) => caches.delete(name)));
+    // The hidden frames with which a page retries the activation show no version.
+    const pages = windows.filter(({ url }) => url !== "about:blank" && !url.endsWith(".png"));
+    if (pages.length <= 1) await Promise.all(old.map((name) => caches.delete(name)));
   };
   event.waitUntil(clean());
 });

@@ -92,6 +92,8 @@ test("a new version is offered, and whoever takes it stands where they stood", R
       await standAt(page, 2);
       await press(page, "sender-1", "k");
     }
+    // A slow activation meets the frame that retries it.
+    await page.evaluate(() => new Promise((onload) => document.body.append(Object.assign(document.createElement("iframe"), { hidden: true, src: "icon-192.png", onload }))).then(() => {}));
     await Promise.all([page.waitForEvent("load"), offer.getByRole("button", { name: "Reload" }).click()]);
     await started(page);
     assert.equal(await running(), number);
