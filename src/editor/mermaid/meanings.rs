@@ -109,15 +109,22 @@ impl Meanings {
         let mut all = Meanings::default();
         let mut is_condition = false;
         let mut has_verb = false;
-        for Term { meanings, .. } in terms(label) {
-            for rival in RIVALS.into_iter().filter(|rivals| meanings.has_any(rivals)).flatten() {
-                all.0 &= !(1 << *rival as u32);
+        for part in split(label, ";") {
+            let mut is_optional = false;
+            for Term { meanings, .. } in terms(part) {
+                for rival in RIVALS.into_iter().filter(|rivals| meanings.has_any(rivals)).flatten() {
+                    all.0 &= !(1 << *rival as u32);
+                }
+                // "If Stripe fails" describes a fallback, but "retry on failure" does not.
+                is_condition |= meanings.has(Meaning::Condition) && !has_verb;
+                has_verb |= !meanings.has_any(&[Meaning::Filler, Meaning::Traffic]);
+                all.extend(meanings);
+                all.add_if(is_condition && meanings.has(Meaning::Failure), &[Meaning::Fallback]);
+                is_optional |= meanings.has(Meaning::Optional);
             }
-            all.extend(meanings);
-            // "If Stripe fails" describes a fallback, but "retry on failure" does not.
-            is_condition |= meanings.has(Meaning::Condition) && !has_verb;
-            has_verb |= !meanings.has_any(&[Meaning::Filler, Meaning::Traffic]);
-            all.add_if(is_condition && meanings.has(Meaning::Failure), &[Meaning::Fallback]);
+            // What is called a fallback can be optional too. A correction follows a semicolon, and so still overrides it.
+            let is_both = is_optional && has_word(part, "fallback") && !all.has(Meaning::Required);
+            all.add_if(is_both, &[Meaning::Fallback, Meaning::Optional]);
         }
         all
     }

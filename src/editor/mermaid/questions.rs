@@ -193,7 +193,9 @@ impl Design {
             let is_moved = from != edge.to && self.kind(edge.from) == Kind::Balancer;
             let waits = arrow.mode != Mode::Asynchronous;
             let serves_requests = matches!(self.kind(from), Kind::Service | Kind::External);
-            let has_outbox = self.calls_of(from).any(|call| has_word(&call.label, "outbox"));
+            let is_outbox = |text: &str| has_word(text, "outbox");
+            let uses_outbox = |call: &Arrow| is_outbox(&call.label) || call.to != to && is_outbox(&self.title(call.to));
+            let has_outbox = is_outbox(flowchart.nodes[edge.from].text()) || self.calls_of(from).any(uses_outbox);
             let may_defer = !waits || has_outbox || self.kind(from) == Kind::External;
             let is_stated = arrow.is_change || arrow.meanings.has_any(&[Meaning::Required, Meaning::Optional]);
             if callee == Kind::Queue && serves_requests && may_defer && !is_stated {

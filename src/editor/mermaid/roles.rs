@@ -223,7 +223,8 @@ pub fn names_replica(guesses: &Guesses, node: usize) -> bool {
 fn fallback_threshold(flowchart: &Flowchart, guesses: &Guesses, arrow: &Arrow) -> Option<u32> {
     let (node, guess) = (&flowchart.nodes[arrow.to], &guesses.nodes[arrow.to]);
     let caller = guesses.nodes[arrow.from].kind.role();
-    let has_mode = arrow.meanings.has_any(&[Meaning::Required, Meaning::Optional]);
+    let is_only_optional = arrow.meanings.has(Meaning::Optional) && !arrow.meanings.has(Meaning::Fallback);
+    let has_mode = arrow.meanings.has(Meaning::Required) || is_only_optional;
     // A cache loads its misses anyway, and an arrow out of a database is data unless it ends at another.
     if has_mode || matches!(caller, Kind::Cache | Kind::Queue) || caller == Kind::Database && guess.kind != caller {
         return None;

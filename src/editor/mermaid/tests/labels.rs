@@ -82,6 +82,8 @@ fn every_word_of_a_label_has_an_effect_or_is_reported() {
             ("api -->|non-blocking| ads", "asynchronous"),
             ("api -->|don't wait| ads", "asynchronous"),
             ("api -->|non-critical| ads", "optional"),
+            ("api --> Stripe\napi -->|fallback, optional| Adyen", "optional"),
+            ("api --> Stripe\napi -->|optional fallback| Adyen", "optional"),
             ("api -->|not optional| ads", ""),
             ("api -.->|sync| ads", ""),
             ("api -.->|optional| ads", "optional"),

@@ -32,6 +32,8 @@ fn a_click_and_the_printed_label_settle_a_question_alike() {
         ("users --> S3 -->|?| SNS", "Needs SNS: true"),
         ("users --> S3 -->|event ?| SNS", "Needs SNS: false"),
         ("users --> api -->|outbox| db\napi -->|?| SQS", "Needs SQS: true"),
+        ("users --> a[Loan service with outbox] --> db\na -->|?| Kafka", "Needs Kafka: true"),
+        ("users --> api --> o[(Postgres: orders, outbox)]\napi -->|?| Kafka", "Needs Kafka: true"),
         ("users --> api --> db\napi -->|async ?| SQS", "Needs SQS: true"),
         ("users --> lb --> api & g[Grafana]?", "HasTraffic Grafana: false"),
         ("users --> SQS --> worker --> db\nworker -->|analytics ?| ClickHouse", "Waits ClickHouse: false"),
