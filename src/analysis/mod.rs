@@ -63,5 +63,5 @@ pub use readings::compare_verdicts;
 pub(crate) use readings::{Measure, Reading, readings};
 pub(crate) use remedies::{Damage, Remedies, RemedySearch};
 pub(crate) use shift::{Direction, Shift};
-pub(crate) use study::{SEEDS, Seeds, Study};
+pub(crate) use study::{MAX_EXPLAINED_NODES, SEEDS, Seeds, Study};
 pub(crate) use triggers::{Change, Trigger, traffic_peaks};

@@ -92,9 +92,7 @@ impl Remedies {
     /// Returns the changes that help most. It leaves out those that add nothing to another.
     pub fn best(&self) -> Vec<&TestedFix> {
         let mut helpful = Vec::from_iter(self.tested.iter().filter(|tested| tested.helps));
-        helpful.retain(|tested| {
-            tested.candidate.fix.is_blunt || !self.tested.iter().any(|other| tested.only_repeats(other))
-        });
+        helpful.retain(|tested| !self.tested.iter().any(|other| tested.only_repeats(other)));
         helpful.compact_sort_by(|a, b| b.merit().total_cmp(&a.merit()));
         let mut best: Vec<&TestedFix> = Vec::new();
         for tested in helpful {

@@ -19,7 +19,7 @@ pub(crate) const SEEDS: usize = 10;
 /// It runs fewer if they would take more steps than this.
 const MAX_STEPS: u64 = 20_000_000;
 /// A run with more nodes is not explained, because its profile would take too much memory.
-const MAX_EXPLAINED_NODES: usize = 500;
+pub(crate) const MAX_EXPLAINED_NODES: usize = 500;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Seeds {

@@ -168,7 +168,13 @@ fn cause(incident: &Incident, explanation: &Explanation, document: &Document) ->
 fn place(place: &Place) -> Vec<String> {
     let component = &place.component;
     let name = if place.replicas.is_empty() { component.clone() } else { list(&place.replicas) };
+    let is_plural = place.replicas.len() > 1;
     let mut sentences = vec![match (place.trouble, &place.caller) {
+        (Trouble::Down, Some(caller)) if is_plural => {
+            tr!("Calls from {caller} to {name} failed, because they were down.")
+        }
+        (Trouble::Down, None) if is_plural => tr!("{name} were down."),
+        (Trouble::Paused, _) if is_plural => tr!("{name} were paused, so the work that they received waited."),
         (Trouble::Down, Some(caller)) => tr!("Calls from {caller} to {name} failed, because it was down."),
         (Trouble::Down, None) => tr!("{name} was down."),
         (Trouble::Paused, _) => tr!("{name} was paused, so the work that it received waited."),
@@ -178,7 +184,7 @@ fn place(place: &Place) -> Vec<String> {
         (Trouble::Unreachable, None) => tr!("The network lost messages to or from {name}."),
         (Trouble::SlowNetwork, Some(caller)) => tr!("The network between {caller} and {name} was slow."),
         (Trouble::SlowNetwork, None) => tr!("The network to {name} was slow."),
-        (Trouble::Errors, _) => tr!("{name} failed requests that it had accepted."),
+        (Trouble::Errors, _) => tr!("{name} failed requests after accepting them."),
         (Trouble::RateLimited, _) => tr!("{name} rejected the requests above its rate limit."),
         (Trouble::NoServer, _) => tr!("{name} had no primary or no ready server to send requests to."),
         (Trouble::NoFreeSlot, _) => tr!("{name} ran out of pooled connections or bulkhead slots."),

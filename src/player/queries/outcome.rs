@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::analysis::{Explanation, Finding, Remedies, Study, judge, readings};
+use crate::analysis::{Explanation, Finding, MAX_EXPLAINED_NODES, Remedies, Study, judge, readings};
 use crate::sim::{Time, fixed};
 use crate::timeline::Timeline;
 
@@ -22,6 +22,7 @@ pub struct Outcome {
     /// The number of seeds behind the marks. The charts show the first, and so do the rows unless they have medians.
     pub seeds: usize,
     pub(crate) has_medians: bool,
+    is_too_large_to_explain: bool,
     pub(crate) findings: Vec<Finding>,
     /// Of A, and of B unless it is the same run. There are none before the causes have been tested.
     pub(crate) explanations: Vec<Rc<Explanation>>,
@@ -69,6 +70,7 @@ impl Outcome {
             until,
             seeds,
             has_medians: !medians.is_empty(),
+            is_too_large_to_explain: runs.iter().any(|run| run.world.placed() > MAX_EXPLAINED_NODES),
             rows: RowSource { runs, findings: &findings, seeds, medians }.rows(),
             findings,
             explanations: Vec::new(),
@@ -79,13 +81,17 @@ impl Outcome {
         }
     }
 
-    /// Returns a sentence that says how far the table can be trusted.
+    /// Says how far the table can be trusted, and why it has no explanation if that is due to a limit.
     pub(crate) fn seeds_note(&self) -> String {
-        match self.seeds {
+        let note = match self.seeds {
             1 => tr!("One seed, so a small change can be noise."),
             seeds if self.has_medians => tr!("Medians of {seeds} seeds. A change is marked if it repeats across them."),
             seeds => tr!("The values are from one seed. A change is marked if it repeats across {seeds} seeds."),
+        };
+        if !self.is_too_large_to_explain {
+            return note;
         }
+        note + " " + &tr!("A run with more than {} nodes is not explained.", MAX_EXPLAINED_NODES)
     }
 
     /// Returns the heading of the table's first column.

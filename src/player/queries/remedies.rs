@@ -16,11 +16,17 @@ pub fn describe(remedies: &Remedies) -> Vec<String> {
     }
     let best = remedies.best();
     let Some(first) = best.first() else {
-        return vec![tr!("None of the {count} changes that were tested made it much smaller.")];
+        return vec![match count {
+            1 => tr!("The one change that was tested did not make it much smaller."),
+            _ => tr!("None of the {count} changes that were tested made it much smaller."),
+        }];
     };
     let mut sentences = vec![
         first.candidate.fix.mechanism.clone(),
-        tr!("Of {count} changes, each tested alone with this seed, the following helped most."),
+        match count {
+            1 => tr!("One change was tested with this seed, and it helped."),
+            _ => tr!("Of {count} changes, each tested alone with this seed, the following helped most."),
+        },
     ];
     for tested in best {
         let settings =

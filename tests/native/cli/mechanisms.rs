@@ -53,6 +53,41 @@ fn retries_are_counted_although_the_incident_ends_with_its_cause() {
 }
 
 #[test]
+fn retries_get_no_credit_for_the_timeout_that_comes_with_them() {
+    let findings = compare("optional-call", &["--fault", "kill hints at 10s for 15s"]);
+    assert_says(&findings, &["A shorter timeout on api → hints"]);
+    assert!(!findings["summary"].as_str().unwrap().contains("Retries on"), "{findings}");
+}
+
+fn servers(count: u32) -> String {
+    format!(
+        r#"
+        name = "servers"
+        title = "Servers"
+        duration = "12s"
+        regions = [{{ name = "north" }}, {{ name = "south" }}]
+        groups = [
+          {{ name = "users", kind = "generator" }},
+          {{ name = "api", kind = "server", count = {count}, zones = ["north", "south"] }},
+        ]
+        links = [{{ between = ["users", "api"], call = {{}} }}]
+        "#
+    )
+}
+
+#[test]
+fn several_replicas_were_down() {
+    let options = ["compare", "-", "--seeds", "1", "--fault", "kill north at 4s"];
+    run_with_stdin(&options, &servers(4)).expect(0, &["api-1 and api-3 failed, because they were down"]);
+}
+
+#[test]
+fn a_run_that_is_too_large_to_explain_says_so() {
+    let options = ["compare", "-", "--seeds", "1", "--until", "1s"];
+    run_with_stdin(&options, &servers(500)).expect(0, &["A run with more than 500 nodes is not explained."]);
+}
+
+#[test]
 fn a_removed_share_is_not_a_share_of_1() {
     assert_says(&compare("fixed-shares", &["tests/fixtures/designs/no-shares.toml"]), &["share 0.5 → none"]);
 }
