@@ -3,6 +3,7 @@
 //
 //   make bench ONLY=comparing
 
+import { showsScenario } from "../../tests/browser/frame.mjs";
 import { DIST, launch, started, visit } from "../../tests/browser/harness.mjs";
 import { frameIntervals } from "./frames.mjs";
 import { largeDesign } from "./large-design.mjs";
@@ -34,7 +35,7 @@ await page.locator(".stage canvas").evaluate((/** @type {Element} */ canvas, /**
   dataTransfer.items.add(new File([json], "large.json"));
   canvas.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
 }, JSON.stringify(largeDesign()));
-await page.locator(".design-summary").waitFor();
+await showsScenario(page, largeDesign().title);
 await page.evaluate(frameIntervals, FRAMES);
 const clock = async () => parseFloat(await page.locator("#clock").innerText());
 const start = await clock();
