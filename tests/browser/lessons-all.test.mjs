@@ -1,10 +1,10 @@
 // Every step of the lessons on a phone and on a projector: its question and action fit without scrolling, and so does its result.
 
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
 import { sampledInDevelopment } from "./dist.mjs";
 import { setUp } from "./harness.mjs";
+import { lessonNames as names } from "./lesson-names.mjs";
 import { sampled } from "./sample.mjs";
 import { settled } from "./gestures.mjs";
 import { hurried, playUntil } from "./playback.mjs";
@@ -15,9 +15,6 @@ const SIZES = [
   { width: 1280, height: 720 },
   { width: 390, height: 844 },
 ];
-const SCENARIOS = new URL("../../static/scenarios/", import.meta.url);
-const hasLesson = (file) => readFileSync(new URL(file, SCENARIOS), "utf8").includes("[[lesson.steps]]");
-const names = readdirSync(SCENARIOS).filter(hasLesson).map((file) => file.replace(".toml", ""));
 
 /** Returns a line for each size at which the step's text needs scrolling or its button is out of sight. */
 async function misfits(page, place) {

@@ -2,16 +2,12 @@
 //
 //   make bench ONLY=guided
 
-import { readFileSync, readdirSync } from "node:fs";
 import { DIST, launch, started, visit } from "../../tests/browser/harness.mjs";
+import { lessonNames as names } from "../../tests/browser/lesson-names.mjs";
 import { frameIntervals } from "./frames.mjs";
 import { serve } from "../server.mjs";
 
 const FRAMES = 40;
-const SCENARIOS = new URL("../../static/scenarios/", import.meta.url);
-/** @type {(file: string) => boolean} */
-const hasLesson = (file) => readFileSync(new URL(file, SCENARIOS), "utf8").includes("[[lesson.steps]]");
-const names = readdirSync(SCENARIOS).filter(hasLesson).map((file) => file.replace(".toml", ""));
 
 /**
  * Runs in the page. Chooses every step in turn, ending with the first.
