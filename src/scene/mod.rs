@@ -42,6 +42,7 @@ pub use nodes::glyph::{draw as draw_glyph, glyph_for_kind};
 pub(crate) use nodes::station::station_center;
 pub(crate) use output::display_list::{CardFrame, ChipPlace, Plotted};
 pub use output::display_list::{DisplayList, Dot, Hit, HitArea, Mark, Target};
+pub(crate) use output::font::Font;
 pub use output::geometry::{Point, bezier, clamp};
 pub(crate) use output::layer::MIN_TEXT_SIZE;
 pub use output::layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};

@@ -2,6 +2,7 @@
 
 pub(super) mod compose;
 pub(super) mod display_list;
+pub(super) mod font;
 pub(super) mod geometry;
 pub(super) mod layer;
 pub(super) mod placer;

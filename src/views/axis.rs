@@ -1,7 +1,7 @@
-//! Conversion between times and x coordinates.
+//! A time axis, with its grid and its cursors.
 
-use crate::scene::clamp;
-use crate::sim::{Micros, Time};
+use crate::scene::{Anchor, ColorRole, Font, Layer, Pen, clamp};
+use crate::sim::{Micros, Time, format_time};
 
 /// A horizontal time axis, scaled either by simulated time or by event order.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -67,6 +67,34 @@ impl Axis {
         let first = self.from.0.div_ceil(step) * step;
         (0..=max_ticks).map(|index| Time(first + index * step)).take_while(|at| *at <= self.until).collect()
     }
+
+    /// Draws a line at each tick, and returns their x coordinates and times. They are as many as on an axis that is
+    /// `extra_width` pixels wider, for short labels.
+    pub(super) fn draw_grid(&self, layer: &mut Layer, heights: (f32, f32), extra_width: f32) -> Vec<(f32, Time)> {
+        let mut ticks = Vec::new();
+        for at in (Axis { right: self.right + extra_width, ..self.clone() }).ticks() {
+            layer.vertical(self.x(at), heights, Pen::new(ColorRole::Faint, 1.0));
+            ticks.push((self.x(at), at));
+        }
+        ticks
+    }
+
+    /// Draws a line at a time that is in range, and that time on the baseline `label_y`.
+    pub(super) fn draw_cursor(&self, layer: &mut Layer, at: Time, heights: (f32, f32), pen: Pen, label_y: Option<f32>) {
+        let x = self.x(at);
+        if x < self.left || x > self.right {
+            return;
+        }
+        layer.vertical(x, heights, pen);
+        let Some(y) = label_y else { return };
+        let (font, label) =
+            (Font::CAPTION.bold().color(pen.ink).anchor(Anchor::Middle), format!("{} s", format_time(at)));
+        font.write(layer, x.min(self.right - font.width(&label) * 0.5), y, &label);
+    }
+}
+
+pub(super) fn format_tick(at: Time) -> String {
+    format!("{} s", format_time(at).trim_end_matches('0').trim_end_matches('.'))
 }
 
 /// The width reserved for a tick label, in pixels.

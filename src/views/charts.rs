@@ -2,12 +2,12 @@
 //! series share one time cursor.
 
 use crate::model::Family;
-use crate::scene::{
-    Anchor, ColorRole, Dash, DisplayList, Layer, Pen, Point, Text, clamp, draw_tooltip, shorten, text_width,
-};
-use crate::sim::{Time, fixed, format_time};
+use crate::scene::{Anchor, ColorRole, Dash, DisplayList, Font, Layer, Pen, Point, clamp, draw_tooltip};
+use crate::sim::{Time, fixed};
 
-use super::{Axis, plain_text};
+use super::axis::format_tick;
+use super::state::PanelPainter;
+use super::{Axis, Histogram, Rect};
 
 /// The maximum number of points per line. The player downsamples finer data.
 pub const MAX_POINTS: usize = 480;
@@ -19,16 +19,19 @@ const MARGIN_TOP: f32 = 24.0;
 const MARGIN_BOTTOM: f32 = 20.0;
 /// The gap between charts, in pixels.
 const GAP: f32 = 14.0;
-/// The line colors, used cyclically.
-const LINE_COLORS: [ColorRole; 6] = [
-    ColorRole::Family(Family::Edge),
-    ColorRole::Warn,
-    ColorRole::Family(Family::Control),
-    ColorRole::Family(Family::Storage),
-    ColorRole::Family(Family::Work),
-    ColorRole::Text,
+/// The space that the hovered time needs on each side, in pixels.
+const CURSOR_LABEL_WIDTH: f32 = 44.0;
+/// The pens of the lines, used cyclically.
+const PENS: [Pen; 6] = [
+    Pen::new(ColorRole::Family(Family::Edge), 1.75),
+    Pen::new(ColorRole::Warn, 1.75).dash(Dash::Dashed),
+    Pen::new(ColorRole::Family(Family::Control), 1.75).dash(Dash::Dotted),
+    Pen::new(ColorRole::Family(Family::Storage), 1.75),
+    Pen::new(ColorRole::Family(Family::Work), 1.75).dash(Dash::Dashed),
+    Pen::new(ColorRole::Text, 1.75).dash(Dash::Dotted),
 ];
-const LINE_DASHES: [Dash; 3] = [Dash::Solid, Dash::Dashed, Dash::Dotted];
+const AXIS_FONT: Font = Font::NOTE.size(10.0);
+const LEGEND_FONT: Font = Font::NOTE.size(11.0);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Chart {
@@ -57,21 +60,12 @@ pub struct Line {
     pub steps: bool,
 }
 
-/// A histogram with logarithmic bins.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Histogram {
-    /// The lower bound, upper bound and count of each bin, in ascending order. Widths are equal on a logarithmic scale.
-    pub bins: Vec<(f64, f64, u64)>,
-    /// Labeled statistics, such as the median.
-    pub marks: Vec<(&'static str, f64)>,
-}
-
 /// The inputs for drawing charts.
 pub struct ChartInput<'a> {
     pub charts: &'a [Chart],
     /// The canvas size in CSS pixels.
     pub size: (f32, f32),
-    /// The current simulated time.
+    /// The current simulated time. If it is after a chart's span, the legend shows no values.
     pub now: Time,
     /// The pointer position, in pixels.
     pub pointer: Option<Point>,
@@ -109,14 +103,17 @@ impl Plot {
 
 /// Draws the charts in a grid and returns the geometry of each.
 pub fn build(input: &ChartInput, list: &mut DisplayList) -> Vec<Plot> {
+    draw_with_pens(input, &PENS, list)
+}
+
+pub(crate) fn draw_with_pens(input: &ChartInput, pens: &[Pen], list: &mut DisplayList) -> Vec<Plot> {
     list.clear();
     if input.charts.is_empty() {
-        let label = "Select a series on the left to plot it.".to_owned();
-        list.live.texts.push(plain_text(Point::new(16.0, 28.0), label, 12.0, ColorRole::Muted));
+        Font::NOTE.write(&mut list.live, 16.0, 28.0, "Select a series on the left to plot it.");
     }
     let plots: Vec<Plot> = (0..input.charts.len()).map(|index| layout_plot(input, index)).collect();
     for (chart, plot) in input.charts.iter().zip(&plots) {
-        let painter = ChartPainter { input, chart, plot };
+        let painter = ChartPainter { input, chart, plot, pens };
         match &chart.spread {
             Some(histogram) => painter.draw_histogram(histogram, list),
             None => painter.draw_time_series(list),
@@ -143,16 +140,9 @@ fn layout_plot(input: &ChartInput, index: usize) -> Plot {
     let chart = &input.charts[index];
     let (from, until) = chart.span;
     let axis = Axis { left: min.x, right: max.x, from, until, ranks: None };
-    let max_value = match &chart.spread {
-        Some(histogram) => histogram.bins.iter().map(|bin| bin.2 as f64).fold(0.0, f64::max),
-        None => chart
-            .lines
-            .iter()
-            .chain(&chart.pinned)
-            .flat_map(|line| &line.points)
-            .filter_map(|point| point.1)
-            .fold(0.0, f64::max),
-    };
+    let points = chart.lines.iter().chain(&chart.pinned).flat_map(|line| &line.points);
+    let max_value =
+        points.filter_map(|point| point.1).fold(chart.spread.as_ref().map_or(0.0, Histogram::tallest), f64::max);
     Plot { axis: chart.spread.is_none().then_some(axis), low: min, high: max, top: nice_top(max_value) }
 }
 
@@ -174,9 +164,14 @@ struct ChartPainter<'a> {
     input: &'a ChartInput<'a>,
     chart: &'a Chart,
     plot: &'a Plot,
+    pens: &'a [Pen],
 }
 
 impl ChartPainter<'_> {
+    fn pen(&self, line: usize) -> Pen {
+        self.pens[line % self.pens.len()]
+    }
+
     /// Draws the horizontal grid lines and their value labels.
     fn draw_grid(&self, layer: &mut Layer) {
         let Plot { low: min, high: max, top, .. } = *self.plot;
@@ -186,53 +181,41 @@ impl ChartPainter<'_> {
             layer.line(Point::new(min.x, y), Point::new(max.x, y), Pen::new(ColorRole::Faint, 1.0));
             let unit = if self.chart.spread.is_some() { "" } else { self.chart.unit };
             let (value, unit) = to_display_unit(fraction * top, unit);
-            let label = plain_text(
-                Point::new(min.x - 5.0, y + 3.5),
-                format!("{}{unit}", format_axis_value(value)),
-                9.5,
-                ColorRole::Muted,
-            );
-            layer.texts.push(Text { anchor: Anchor::End, ..label });
+            AXIS_FONT.anchor(Anchor::End).write(layer, min.x - 5.0, y + 3.5, &(format_axis_value(value) + unit));
         }
     }
 
     fn draw_title(&self, max_width: f32, layer: &mut Layer) {
-        let at = Point::new(self.plot.low.x - MARGIN_LEFT + 12.0, self.plot.low.y - 9.0);
-        let title = shorten(&self.chart.title, 12.0 * 1.08, max_width);
-        layer.texts.push(Text { weight: 600, ..plain_text(at, title, 12.0, ColorRole::Text) });
+        let (font, at) = (Font::PLAIN.bold(), self.plot.low);
+        font.write(layer, at.x - MARGIN_LEFT + 12.0, at.y - 9.0, &font.shorten(&self.chart.title, max_width));
     }
 
     fn draw_time_series(&self, list: &mut DisplayList) {
         let Some(axis) = &self.plot.axis else { return };
-        let (min, max) = (self.plot.low, self.plot.high);
-        self.draw_grid(&mut list.live);
-        for at in axis.ticks() {
-            let x = axis.x(at);
-            list.live.line(Point::new(x, min.y), Point::new(x, max.y), Pen::new(ColorRole::Faint, 1.0));
-            let label = plain_text(Point::new(x, max.y + 13.0), format_tick(at), 9.5, ColorRole::Muted);
-            list.live.texts.push(Text { anchor: Anchor::Middle, ..label });
+        let (min, max, layer) = (self.plot.low, self.plot.high, &mut list.live);
+        self.draw_grid(layer);
+        let hovered_x = self.input.instant.map_or(f32::MIN, |at| axis.x(at));
+        for (x, at) in axis.draw_grid(layer, (min.y, max.y), 0.0) {
+            if (x - hovered_x).abs() > CURSOR_LABEL_WIDTH {
+                AXIS_FONT.anchor(Anchor::Middle).write(layer, x, max.y + 13.0, &format_tick(at));
+            }
         }
-        for at in self.chart.faults.iter().filter(|at| **at >= axis.from && **at <= axis.until) {
-            let x = axis.x(*at);
-            let pen = Pen::new(ColorRole::Warn, 1.25).dash(Dash::Dashed);
-            list.live.line(Point::new(x, min.y), Point::new(x, max.y), pen);
+        for at in &self.chart.faults {
+            axis.draw_cursor(layer, *at, (min.y, max.y), Pen::new(ColorRole::Warn, 1.25).dash(Dash::Dashed), None);
         }
         for line in &self.chart.pinned {
             let index = self.chart.lines.iter().position(|other| other.name == line.name);
-            let color = index.map_or(ColorRole::Line, |index| line_style(index).0);
-            self.draw_line(line, Pen::new(color, 5.0).alpha(80), axis, &mut list.live);
+            let color = index.map_or(ColorRole::Line, |index| self.pen(index).ink);
+            self.draw_line(line, Pen::new(color, 5.0).alpha(80), axis, layer);
         }
         for (index, line) in self.chart.lines.iter().enumerate() {
-            let (color, dash) = line_style(index);
-            self.draw_line(line, Pen::new(color, 1.75).dash(dash), axis, &mut list.live);
+            self.draw_line(line, self.pen(index), axis, layer);
         }
         if self.chart.lines.iter().all(|line| line.points.iter().all(|point| point.1.is_none())) {
-            let at = min.mix(max, 0.5);
-            let label = plain_text(at, "no data yet".to_owned(), 11.0, ColorRole::Muted);
-            list.live.texts.push(Text { anchor: Anchor::Middle, halo: true, ..label });
+            layer.texts.push(Font::CAPTION.anchor(Anchor::Middle).text(min.mix(max, 0.5), "no data yet".to_owned()));
         }
-        let legend_left = self.draw_legend(&mut list.live);
-        self.draw_title(legend_left - self.plot.low.x + MARGIN_LEFT - 20.0, &mut list.live);
+        let legend_left = self.draw_legend(layer);
+        self.draw_title(legend_left - min.x + MARGIN_LEFT - 20.0, layer);
         self.draw_cursors(axis, &mut list.over);
     }
 
@@ -259,8 +242,9 @@ impl ChartPainter<'_> {
         let has_swatches = lines.len() > 1;
         let at = self.input.instant.unwrap_or(self.input.now);
         let value = |line: &Line| value_at(line, at).map_or("–".to_owned(), |value| format_with_unit(value, unit));
+        let has_values = at <= self.chart.span.1;
         // Reserve a fixed width so that changing values do not move the legend.
-        let value_width = text_width("000.0", 11.0) + text_width(unit, 11.0);
+        let value_width = LEGEND_FONT.width("000.0") + LEGEND_FONT.width(unit);
         let entry_text = |line: &Line, with_name: bool, with_value: bool| {
             let name = if with_name { line.name.clone() } else { String::new() };
             (name, if with_value { value(line) } else { String::new() })
@@ -268,14 +252,14 @@ impl ChartPainter<'_> {
         // A single line needs no swatch.
         let swatch_width = if has_swatches { 34.0 } else { 0.0 };
         let entry_width = |(name, value): &(String, String)| {
-            let name = if name.is_empty() { 0.0 } else { text_width(name, 11.0) + 6.0 };
-            let value = if value.is_empty() { 0.0 } else { text_width(value, 11.0).max(value_width) * 1.06 };
+            let name = if name.is_empty() { 0.0 } else { LEGEND_FONT.width(name) + 6.0 };
+            let value = if value.is_empty() { 0.0 } else { LEGEND_FONT.width(value).max(value_width) * 1.06 };
             name + value + swatch_width
         };
-        let title = text_width(&self.chart.title, 12.0).min(110.0);
+        let title = Font::PLAIN.width(&self.chart.title).min(110.0);
         let max_width = self.plot.high.x - self.plot.low.x + MARGIN_LEFT - 24.0 - title;
         let is_hovered = self.input.instant.is_some();
-        let full: Vec<_> = lines.iter().map(|line| entry_text(line, true, true)).collect();
+        let full: Vec<_> = lines.iter().map(|line| entry_text(line, true, has_values)).collect();
         let fits = full.iter().map(entry_width).sum::<f32>() <= max_width;
         let mut entries =
             if fits { full } else { lines.iter().map(|line| entry_text(line, !is_hovered, is_hovered)).collect() };
@@ -287,21 +271,10 @@ impl ChartPainter<'_> {
         for (index, entry) in entries.into_iter().enumerate() {
             let end = x + entry_width(&entry);
             if has_swatches {
-                let (color, dash) = line_style(index);
-                layer.line(
-                    Point::new(x + 10.0, y - 4.0),
-                    Point::new(x + 26.0, y - 4.0),
-                    Pen::new(color, 2.0).dash(dash),
-                );
+                layer.line(Point::new(x + 10.0, y - 4.0), Point::new(x + 26.0, y - 4.0), self.pen(index));
             }
-            layer.texts.push(plain_text(
-                Point::new(x + (swatch_width - 3.0).max(0.0), y),
-                entry.0,
-                11.0,
-                ColorRole::Muted,
-            ));
-            let label = plain_text(Point::new(end, y), entry.1, 11.0, ColorRole::Text);
-            layer.texts.push(Text { anchor: Anchor::End, weight: 600, ..label });
+            LEGEND_FONT.write(layer, x + (swatch_width - 3.0).max(0.0), y, &entry.0);
+            LEGEND_FONT.bold().color(ColorRole::Text).anchor(Anchor::End).write(layer, end, y, &entry.1);
             x = end;
         }
         left
@@ -309,112 +282,34 @@ impl ChartPainter<'_> {
 
     /// Draws cursors at the current time and the hovered time.
     fn draw_cursors(&self, axis: &Axis, layer: &mut Layer) {
-        let (min, max) = (self.plot.low, self.plot.high);
-        let mut draw_cursor = |at: Time, pen: Pen| {
-            let x = axis.x(at);
-            if x >= axis.left && x <= axis.right {
-                layer.line(Point::new(x, min.y), Point::new(x, max.y), pen);
-            }
-        };
-        draw_cursor(self.input.now, Pen::new(ColorRole::Text, 1.0));
+        let heights = (self.plot.low.y, self.plot.high.y);
+        axis.draw_cursor(layer, self.input.now, heights, Pen::new(ColorRole::Text, 1.0), None);
         let Some(at) = self.input.instant.filter(|at| *at >= axis.from && *at <= axis.until) else { return };
-        draw_cursor(at, Pen::new(ColorRole::Focus, 1.25));
+        axis.draw_cursor(layer, at, heights, Pen::new(ColorRole::Focus, 1.25), Some(heights.1 + 13.5));
         for (index, line) in self.chart.lines.iter().enumerate() {
             if let Some(value) = value_at(line, at) {
                 let dot = Point::new(axis.x(at), self.plot.y(value));
-                layer.circle(dot, 3.0, Some(ColorRole::Paper), Some(Pen::new(line_style(index).0, 1.75)));
+                layer.circle(dot, 3.0, Some(ColorRole::Paper), Some(self.pen(index).dash(Dash::Solid)));
             }
         }
-        let label = format!("{} s", format_time(at));
-        let half = text_width(&label, 10.0) * 0.5 + 4.0;
-        let x = clamp(axis.x(at), axis.left + half, (axis.right - half).max(axis.left + half));
-        layer.rect(Point::new(x - half, max.y + 3.0), (half * 2.0, 14.0), 3.0, Some(ColorRole::Panel), None);
-        let label = plain_text(Point::new(x, max.y + 13.5), label, 10.0, ColorRole::Focus);
-        layer.texts.push(Text { anchor: Anchor::Middle, weight: 600, ..label });
     }
 
-    /// Draws a histogram with a logarithmic x axis.
     fn draw_histogram(&self, histogram: &Histogram, list: &mut DisplayList) {
-        let (min, max) = (self.plot.low, self.plot.high);
+        let Plot { low: min, high: max, top, .. } = *self.plot;
+        let frame = Rect { x: min.x, y: min.y, width: max.x - min.x, height: max.y - min.y };
         self.draw_grid(&mut list.live);
-        self.draw_title(max.x - min.x, &mut list.live);
-        let (Some(first), Some(last)) = (histogram.bins.first(), histogram.bins.last()) else { return };
-        let log = |value: f64| libm::log10(value.max(1e-9));
-        let (from, decades) = (log(first.0), (log(last.1) - log(first.0)).max(1e-9));
-        let x = |value: f64| min.x + clamp(((log(value) - from) / decades) as f32, 0.0, 1.0) * (max.x - min.x);
-        let layer = &mut list.live;
-        for (from, to, count) in histogram.bins.iter().filter(|bin| bin.2 > 0) {
-            let (left, y) = (x(*from) + 0.5, self.plot.y(*count as f64).min(max.y - 1.0));
-            let color = ColorRole::Family(Family::Edge);
-            let size = ((x(*to) - left - 0.5).max(1.0), max.y - y);
-            layer.rect(
-                Point::new(left, y),
-                size,
-                0.0,
-                Some(ColorRole::FamilyFill(Family::Edge)),
-                Some(Pen::new(color, 1.0)),
-            );
-        }
-        let mut decade = 0.001;
-        let mut last_label_x = f32::MIN;
-        while decade < last.1 {
-            for step in [1.0, 2.0, 5.0] {
-                let value = step * decade;
-                if value >= first.0 && value <= last.1 && x(value) - last_label_x > 44.0 {
-                    last_label_x = x(value);
-                    let (value, unit) = to_display_unit(value, self.chart.unit);
-                    let label = format!("{}{unit}", format_axis_value(value));
-                    let label = plain_text(Point::new(last_label_x, max.y + 13.0), label, 9.5, ColorRole::Muted);
-                    layer.texts.push(Text { anchor: Anchor::Middle, ..label });
-                    layer.line(
-                        Point::new(last_label_x, max.y),
-                        Point::new(last_label_x, max.y + 3.0),
-                        Pen::new(ColorRole::Line, 1.0),
-                    );
-                }
-            }
-            decade *= 10.0;
-        }
-        for (index, (name, value)) in histogram.marks.iter().enumerate() {
-            let at = x(*value);
-            let pen = Pen::new(ColorRole::Text, 1.25).dash(LINE_DASHES[index % LINE_DASHES.len()]);
-            list.over.line(Point::new(at, min.y), Point::new(at, max.y), pen);
-            let label = tr!("{name} {}", format_with_unit(*value, self.chart.unit));
-            // Stagger the labels vertically so that they do not overlap.
-            let y = min.y + 9.0 + index as f32 * 12.0;
-            if y > max.y - 2.0 {
-                continue;
-            }
-            let fits_right = at + 6.0 + text_width(&label, 10.0) < max.x;
-            let label =
-                plain_text(Point::new(if fits_right { at + 4.0 } else { at - 4.0 }, y), label, 10.0, ColorRole::Text);
-            list.over.texts.push(Text {
-                anchor: if fits_right { Anchor::Start } else { Anchor::End },
-                halo: true,
-                ..label
-            });
-        }
+        self.draw_title(frame.width, &mut list.live);
+        let mut painter = PanelPainter::new(&mut list.live, &mut list.hits, frame.inset(-GAP, -MARGIN_BOTTOM), None);
+        let format = |value: f64| format_with_unit(value, self.chart.unit).replace(".0 ", " ");
+        histogram.draw(&mut painter, frame, (top, min.y + 7.0), &format);
         let Some(pointer) = self.input.pointer.filter(|pointer| self.plot.contains(*pointer)) else { return };
-        let hovered_bin = histogram.bins.iter().find(|bin| pointer.x >= x(bin.0) && pointer.x < x(bin.1));
-        if let Some((from, to, count)) = hovered_bin {
-            let unit = self.chart.unit;
-            let total: u64 = histogram.bins.iter().map(|bin| bin.2).sum();
-            let share = tr!("{} of {total}, {} %", count, format_value(*count as f64 * 100.0 / total.max(1) as f64));
-            let range = tr!("{} to {}", format_with_unit(*from, unit), format_with_unit(*to, unit));
-            draw_tooltip(
-                &mut list.over,
-                (self.input.size.0, 0.0),
-                pointer,
-                &[&range, &share],
-                ColorRole::Family(Family::Edge),
-            );
-        }
+        let index = ((pointer.x - min.x) / frame.width * histogram.bins.len() as f32) as usize;
+        let Some((from, to, count)) = histogram.bins.get(index) else { return };
+        let total: u64 = histogram.bins.iter().map(|bin| bin.2).sum();
+        let share = tr!("{} of {total}, {} %", count, format_value(*count as f64 * 100.0 / total.max(1) as f64));
+        let range = tr!("{} to {}", format(*from), format(*to));
+        draw_tooltip(&mut list.over, (self.input.size.0, 0.0), pointer, &[&range, &share], ColorRole::Series(0));
     }
-}
-
-/// Returns the color and dash pattern of the line with this index.
-pub fn line_style(index: usize) -> (ColorRole, Dash) {
-    (LINE_COLORS[index % LINE_COLORS.len()], LINE_DASHES[index % LINE_DASHES.len()])
 }
 
 /// Returns a line's value at a time. A step function uses the last point at or before it. Other lines use the next
@@ -459,9 +354,4 @@ fn format_axis_value(value: f64) -> String {
 fn format_trimmed(value: f64) -> String {
     let text = fixed(value, 4);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
-}
-
-/// Formats a tick time, omitting the fraction for whole seconds.
-fn format_tick(at: Time) -> String {
-    if at.0.is_multiple_of(1_000_000) { format!("{} s", at.0 / 1_000_000) } else { format_time(at) }
 }

@@ -7,6 +7,7 @@
 mod axis;
 mod causality;
 mod charts;
+mod histogram;
 pub mod requests;
 mod space_time;
 mod state;
@@ -14,7 +15,9 @@ mod waterfall;
 
 pub use axis::Axis;
 pub use causality::causal_chain;
-pub use charts::{Chart, ChartInput, Histogram, Line, MAX_POINTS, Plot, build as charts, to_display_unit};
+pub use charts::{Chart, ChartInput, Line, MAX_POINTS, Plot, build as charts, to_display_unit};
+pub(crate) use charts::{draw_with_pens as chart_with_pens, nice_top};
+pub use histogram::Histogram;
 pub(crate) use space_time::{Annotations, build_annotated as annotated_space_time};
 pub use space_time::{MAX_RECORDS, SpaceTimeInput, SpaceTimeOptions, build as space_time};
 pub(crate) use state::{CardContext, PlotFrame, Rect, card_height, draw as state, draw_cards};
@@ -23,19 +26,16 @@ pub use waterfall::{
     MAX_TRACED_RECORDS, ROW_HEIGHT, TraceGeometry, TraceInput, TraceOptions, build as waterfall, format_duration,
 };
 
-use crate::scene::{Anchor, ColorRole, Point, Text};
+use crate::model::{Family, Glyph};
+use crate::scene::{ColorRole, Layer, Pen, Point, draw_glyph};
 
 #[doc(hidden)]
 pub use crate::compat::views::*;
 
-/// Creates a left-aligned text.
-fn plain_text(at: Point, text: String, size: f32, color: ColorRole) -> Text {
-    Text { at, text, size, weight: 400, ink: color, alpha: 255, anchor: Anchor::Start, halo: false }
-}
-
-/// Creates a 10 px text.
-fn small_text(at: Point, text: String, color: ColorRole, anchor: Anchor) -> Text {
-    Text { anchor, ..self::plain_text(at, text, crate::scene::MIN_TEXT_SIZE, color) }
+/// Draws the small glyph that stands before a node's name.
+fn draw_icon(layer: &mut Layer, (glyph, family): (Glyph, Family), at: Point) {
+    let pen = Pen::new(ColorRole::Family(family), 1.2);
+    draw_glyph(layer, glyph, at, 0.18, 0.0, Some(ColorRole::FamilyFill(family)), Some(pen));
 }
 
 /// A view next to the main canvas.

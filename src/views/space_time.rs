@@ -3,8 +3,8 @@
 
 use crate::model::{Family, MessageRole, Record, RecordKind, Violation, World};
 use crate::scene::{
-    Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, MIN_TEXT_SIZE, Pen, Point, Target, abbreviate, clamp,
-    draw_glyph, draw_tooltip, glyph_for_kind, node_label, shorten, text_width,
+    Anchor, ColorRole, Dash, DisplayList, Font, Hit, HitArea, Layer, MIN_TEXT_SIZE, Pen, Point, Target, abbreviate,
+    clamp, draw_tooltip, glyph_for_kind, node_label,
 };
 use crate::sim::{CompactSort, Micros, NodeId, Payload, RecordId, Time, format_time};
 use crate::trace::causal_graph::CausalGraph;
@@ -12,7 +12,7 @@ use crate::trace::space_time::{Arrow, Delivery, arrows, lifelines};
 use crate::trace::{Log, describe_record, is_routine};
 
 use super::causality::{CausalRelation, causal_relations};
-use super::{Axis, small_text};
+use super::{Axis, draw_icon};
 
 /// The maximum number of records that are drawn. The latest ones are kept.
 pub const MAX_RECORDS: usize = 6_000;
@@ -50,7 +50,6 @@ const MAX_OPAQUE_DENSITY: f32 = 0.6;
 const MIN_OPACITY: f32 = 0.28;
 /// The opacity of events that are concurrent with the selected message.
 const CONCURRENT_ALPHA: u8 = 46;
-const ANNOTATION_SIZE: f32 = MIN_TEXT_SIZE;
 /// The distance between lifelines below which descriptions would overlap the next lifeline, in pixels.
 const MIN_DESCRIBED_PITCH: f32 = 24.0;
 /// The width below which a description is left out rather than cut, in pixels.
@@ -291,14 +290,12 @@ impl Diagram<'_> {
     }
 
     fn draw_grid(&self, layer: &mut Layer) {
-        for at in self.axis.ticks() {
-            let x = self.axis.x(at);
-            layer.line(Point::new(x, MARGIN_TOP - 4.0), Point::new(x, self.bottom()), Pen::new(ColorRole::Faint, 1.0));
+        for (x, at) in self.axis.draw_grid(layer, (MARGIN_TOP - 4.0, self.bottom()), 0.0) {
             // Skip labels that would overlap those of the cursor and the pointer.
             let cursor_xs = [Some(self.axis.x(self.input.world.now())), self.pointer().map(|pointer| pointer.x)];
             let fits = x + CURSOR_LABEL_WIDTH * 0.5 < self.input.size.0;
             if fits && cursor_xs.iter().flatten().all(|other| (other - x).abs() > CURSOR_LABEL_WIDTH) {
-                layer.texts.push(small_text(Point::new(x, 12.0), format_time(at), ColorRole::Muted, Anchor::Middle));
+                Font::NOTE.anchor(Anchor::Middle).write(layer, x, 12.0, &format_time(at));
             }
         }
     }
@@ -483,8 +480,7 @@ impl Diagram<'_> {
                         self.family(record.node).map_or(ColorRole::Muted, ColorRole::Family)
                     };
                     let half = (self.pitch * 0.3).min(6.0);
-                    let (above, below) = (Point::new(at.x, at.y - half), Point::new(at.x, at.y + half));
-                    layer.line(above, below, Pen::new(color, 2.0).alpha(alpha));
+                    layer.vertical(at.x, (at.y - half, at.y + half), Pen::new(color, 2.0).alpha(alpha));
                     last_tick_x[row] = at.x;
                 }
             }
@@ -518,12 +514,9 @@ impl Diagram<'_> {
             let (Some(row), Some(y), true) = (row, self.y(record.node), x >= self.axis.left) else { continue };
             let max_width = std::mem::replace(&mut limits[row][usize::from(below)], x) - x - 6.0;
             let text = self.input.world.expand_names(text.trim_end());
-            if max_width >= MIN_DESCRIPTION_WIDTH.min(text_width(&text, ANNOTATION_SIZE)) {
-                let at = Point::new(x + 2.0, if below { y + 15.0 } else { y - 8.0 });
-                let mut label =
-                    small_text(at, shorten(&text, ANNOTATION_SIZE, max_width), ColorRole::Text, Anchor::Start);
-                (label.size, label.halo) = (ANNOTATION_SIZE, true);
-                layer.texts.push(label);
+            let font = Font::CAPTION.color(ColorRole::Text);
+            if max_width >= MIN_DESCRIPTION_WIDTH.min(font.width(&text)) {
+                font.write(layer, x + 2.0, if below { y + 15.0 } else { y - 8.0 }, &font.shorten(&text, max_width));
             }
         }
     }
@@ -537,11 +530,8 @@ impl Diagram<'_> {
                 continue;
             };
             layer.circle(Point::new(x, y), 8.0, None, Some(Pen::new(ColorRole::Warn, 2.5)));
-            if x - last_label > text_width("violation", ANNOTATION_SIZE) {
-                let mut label =
-                    small_text(Point::new(x + 12.0, y + 4.0), "violation".to_owned(), ColorRole::Warn, Anchor::Start);
-                (label.size, label.weight, label.halo) = (ANNOTATION_SIZE, 600, true);
-                layer.texts.push(label);
+            if x - last_label > Font::PLAIN.width("violation") {
+                Font::CAPTION.bold().color(ColorRole::Warn).write(layer, x + 12.0, y + 4.0, "violation");
                 last_label = x;
             }
         }
@@ -553,65 +543,32 @@ impl Diagram<'_> {
         list.live.rect(Point::new(0.0, 0.0), (self.name_width - 2.0, height), 0.0, Some(ColorRole::Paper), None);
         for (count, y) in [(self.offscreen_rows.0, MARGIN_TOP - 4.0), (self.offscreen_rows.1, self.bottom() + 8.0)] {
             if count > 0 {
-                let label = tr!("{count} more: drag");
-                list.live.texts.push(small_text(Point::new(4.0, y), label, ColorRole::Muted, Anchor::Start));
+                Font::NOTE.write(&mut list.live, 4.0, y, &tr!("{count} more: drag"));
             }
         }
         for node in &self.rows {
             let Some(y) = self.y(*node) else { continue };
             let state = self.input.world.node(*node);
-            let (glyph, family) = glyph_for_kind(state.map_or("", |node| node.kind));
-            let color = if state.is_some() { ColorRole::Family(family) } else { ColorRole::Muted };
-            draw_glyph(
-                &mut list.live,
-                glyph,
-                Point::new(10.0, y),
-                0.2,
-                0.0,
-                Some(ColorRole::FamilyFill(family)),
-                Some(Pen::new(color, 1.25)),
-            );
-            let is_selected = self.input.selected == Some(Target::Node(*node));
+            draw_icon(&mut list.live, glyph_for_kind(state.map_or("", |node| node.kind)), Point::new(10.0, y));
+            let font = if state.is_some() { Font::PLAIN } else { Font::NOTE };
             let name = abbreviate(&node_label(self.input.world, *node), MIN_TEXT_SIZE, self.name_width - 26.0);
-            let mut text = small_text(
-                Point::new(20.0, y + 4.0),
-                name,
-                if state.is_some() { ColorRole::Text } else { ColorRole::Muted },
-                Anchor::Start,
-            );
-            text.size = MIN_TEXT_SIZE;
-            text.weight = if is_selected { 600 } else { 400 };
-            list.live.texts.push(text);
-            let area = HitArea::Path {
-                from: Point::new(4.0, y),
-                via: Point::new(50.0, y),
-                to: Point::new(self.name_width - 8.0, y),
-            };
-            list.hits.push(Hit { target: Target::Node(*node), area });
+            font.bold_if(self.input.selected == Some(Target::Node(*node))).write(&mut list.live, 20.0, y + 4.0, &name);
+            let [from, via, to] = [4.0, 50.0, self.name_width - 8.0].map(|x| Point::new(x, y));
+            list.hits.push(Hit { target: Target::Node(*node), area: HitArea::Path { from, via, to } });
         }
     }
 
     /// Draws cursors at the current time, the hovered time and a dragged message's new arrival time.
     fn draw_cursors(&self, layer: &mut Layer) {
-        let mut draw_cursor = |at: Time, color: ColorRole, width: f32, is_labeled: bool| {
-            let x = self.axis.x(at);
-            if x < self.axis.left || x > self.axis.right {
-                return;
-            }
-            layer.line(Point::new(x, MARGIN_TOP - 6.0), Point::new(x, self.bottom()), Pen::new(color, width));
-            if is_labeled {
-                let mut text = small_text(Point::new(x, 12.0), format!("{} s", format_time(at)), color, Anchor::Middle);
-                (text.weight, text.halo) = (600, true);
-                layer.texts.push(text);
-            }
-        };
+        let mut draw =
+            |at, pen, label_y| self.axis.draw_cursor(layer, at, (MARGIN_TOP - 6.0, self.bottom()), pen, label_y);
         let hovered = self.pointer().map(|pointer| self.axis.at(pointer.x)).or(self.input.instant);
-        draw_cursor(self.input.world.now(), ColorRole::Text, 1.5, hovered.is_none());
+        draw(self.input.world.now(), Pen::new(ColorRole::Text, 1.5), hovered.is_none().then_some(12.0));
         if let Some(at) = hovered {
-            draw_cursor(at, ColorRole::Focus, 1.0, true);
+            draw(at, Pen::new(ColorRole::Focus, 1.0), Some(12.0));
         }
         if let Some((_, to)) = self.input.look.dragged {
-            draw_cursor(to, ColorRole::Warn, 2.0, true);
+            draw(to, Pen::new(ColorRole::Warn, 2.0), Some(12.0));
         }
     }
 
@@ -642,13 +599,8 @@ impl Diagram<'_> {
         let title = tr!("{} {}", message.name(), world.expand_names(&message.summary()));
         let route = format!("{} → {}", world.name(arrow.from), world.name(arrow.to));
         let times = tr!("sent {} · {outcome}", format_time(arrow.left));
-        draw_tooltip(
-            layer,
-            (self.input.size.0, 0.0),
-            at,
-            &[title.trim_end(), &route, &times],
-            ColorRole::Family(message.family()),
-        );
+        let color = ColorRole::Family(message.family());
+        draw_tooltip(layer, (self.input.size.0, 0.0), at, &[title.trim_end(), &route, &times], color);
     }
 }
 

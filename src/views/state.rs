@@ -10,13 +10,14 @@ mod spatial;
 mod temporal;
 
 use crate::model::state::{LATENCY_PANEL, Panel, Widget};
-use crate::scene::{Anchor, ColorRole, Hit, Layer, Pen, Point};
+use crate::scene::{Anchor, ColorRole, Font, Hit, Layer, Pen, Point};
 use crate::sim::NodeId;
 
 pub(crate) use cards::{CardContext, card_height, draw_cards};
 use header::Header;
+pub(super) use header::spell_out;
+pub(super) use painter::PanelPainter;
 pub(crate) use painter::Rect;
-use painter::{Font, PanelPainter};
 pub(crate) use temporal::PlotFrame;
 
 const MARGIN: f32 = 12.0;

@@ -4,8 +4,8 @@
 use crate::model::names::Vocabulary;
 use crate::model::{Family, Glyph, MessageRole, Record, World};
 use crate::scene::{
-    Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, MIN_TEXT_SIZE, Pen, Point, Target, Text, clamp,
-    draw_glyph, draw_tooltip, glyph_for_kind, shorten, text_width,
+    Anchor, ColorRole, Dash, DisplayList, Font, Hit, HitArea, Layer, Pen, Point, Target, clamp, draw_tooltip,
+    glyph_for_kind,
 };
 use crate::sim::{Micros, NodeId, RecordId, Time, fixed, format_time};
 use crate::trace::Log;
@@ -14,7 +14,7 @@ use crate::trace::ledger::Retry;
 use crate::trace::spans::{Span, spans_with_retries};
 
 use super::requests::{PathSegment, Request, Row, path, requests, rows, sort_for_list, time_by_category};
-use super::{Axis, plain_text};
+use super::{Axis, draw_icon};
 
 /// The maximum number of records that are traced: the latest, or those around the selection.
 pub const MAX_TRACED_RECORDS: usize = 6_000;
@@ -42,6 +42,7 @@ const BAR_HALF_HEIGHT: f32 = 4.5;
 const INDENT: (f32, u16) = (7.0, 9);
 /// The spacing of hatch lines, in pixels.
 const HATCH_SPACING: f32 = 4.0;
+const SMALL: Font = Font::CAPTION.size(10.0);
 
 /// The view settings of the trace.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -124,9 +125,7 @@ pub(crate) fn build_with_retries(input: &TraceInput, retries: &[Retry], list: &m
         waterfall.draw_cursors(&mut list.over);
         waterfall.draw_tooltip(&mut list.over);
     } else {
-        let label = "No requests yet.";
-        let at = Point::new(waterfall.list_width + 14.0, HEADER_HEIGHT + 14.0);
-        list.live.texts.push(plain_text(at, label.to_owned(), 12.0, ColorRole::Muted));
+        Font::NOTE.write(&mut list.live, waterfall.list_width + 14.0, HEADER_HEIGHT + 14.0, "No requests yet.");
     }
     waterfall.into_geometry(&listed)
 }
@@ -288,14 +287,10 @@ impl<'a> Waterfall<'a> {
         }
         let (height, now) = (self.input.size.1, self.input.world.now());
         let layer = &mut list.live;
-        layer.line(
-            Point::new(self.list_width, 0.0),
-            Point::new(self.list_width, height),
-            Pen::new(ColorRole::Faint, 1.0),
-        );
+        layer.vertical(self.list_width, (0.0, height), Pen::new(ColorRole::Faint, 1.0));
         let title = if self.input.look.slowest { "slowest" } else { "latest" };
         let title = if self.list_width >= 200.0 { tr!("requests, {title} first") } else { tr!("{title} first") };
-        layer.texts.push(plain_text(Point::new(12.0, 15.0), title, MIN_TEXT_SIZE, ColorRole::Muted));
+        Font::NOTE.write(layer, 12.0, 15.0, &title);
         let right = self.list_width - 10.0;
         let capacity = ((height - 26.0) / ROW_HEIGHT).max(1.0) as usize;
         let skip = self.input.look.list_scroll.min(listed.len().saturating_sub(capacity));
@@ -306,14 +301,7 @@ impl<'a> Waterfall<'a> {
             let is_selected = self.request.as_ref().is_some_and(|shown| shown.root == request.root);
             let is_hovered = self.input.hovered == Some(Target::Flight(request.first));
             if is_selected || is_hovered {
-                let pen = is_hovered.then(|| Pen::new(ColorRole::Focus, 1.0));
-                layer.rect(
-                    Point::new(5.0, y - ROW_HEIGHT * 0.5),
-                    (self.list_width - 10.0, ROW_HEIGHT),
-                    4.0,
-                    Some(ColorRole::Faint),
-                    pen,
-                );
+                highlight_row(layer, (5.0, self.list_width - 5.0), y, is_hovered.then_some(1.0));
             }
             let latency = format_duration(request.latency(now));
             let label = if request.finished_at().is_some() { latency } else { format!("{latency}…") };
@@ -322,10 +310,7 @@ impl<'a> Waterfall<'a> {
                 (false, Some(_)) => ColorRole::Text,
                 (false, None) => ColorRole::Muted,
             };
-            let mut label =
-                Text { anchor: Anchor::End, ..plain_text(Point::new(right, y + 3.5), label, MIN_TEXT_SIZE, color) };
-            label.weight = if is_selected { 600 } else { 400 };
-            layer.texts.push(label);
+            Font::PLAIN.bold_if(is_selected).color(color).anchor(Anchor::End).write(layer, right, y + 3.5, &label);
             if request.lost > 0 {
                 layer.cross(Point::new(right - 58.0, y), 3.0, Pen::new(ColorRole::Warn, 1.6));
             }
@@ -335,44 +320,22 @@ impl<'a> Waterfall<'a> {
             layer.line(from, Point::new(from.x + length.max(0.5), from.y), Pen::new(ColorRole::Line, 1.25));
             let is_wide = self.list_width >= 200.0;
             if is_wide {
-                layer.texts.push(plain_text(
-                    Point::new(12.0, y + 3.5),
-                    format_time(request.begun),
-                    10.0,
-                    ColorRole::Muted,
-                ));
+                Font::NOTE.size(SMALL.size).write(layer, 12.0, y + 3.5, &format_time(request.begun));
             }
-            let (glyph, family) = self.node_glyph(root.node);
             let at = Point::new(if is_wide { 60.0 } else { 14.0 }, y);
-            let pen = Pen::new(ColorRole::Family(family), 1.2);
-            draw_glyph(layer, glyph, at, 0.17, 0.0, Some(ColorRole::FamilyFill(family)), Some(pen));
+            draw_icon(layer, self.node_glyph(root.node), at);
             let name = self.input.world.name(root.node);
             let name = if is_wide { tr!("{} {name}", root.name) } else { name.to_owned() };
             let max_width = right - if request.lost > 0 { 64.0 } else { 54.0 } - at.x - 8.0;
-            layer.texts.push(plain_text(
-                Point::new(at.x + 8.0, y + 3.5),
-                shorten(&name, MIN_TEXT_SIZE, max_width),
-                MIN_TEXT_SIZE,
-                ColorRole::Text,
-            ));
+            Font::PLAIN.write(layer, at.x + 8.0, y + 3.5, &Font::PLAIN.shorten(&name, max_width));
             add_row_hit_area(&mut list.hits, request.first, y, (6.0, self.list_width - 6.0));
         }
     }
 
     /// Draws the grid lines and time labels.
     fn draw_grid(&self, layer: &mut Layer) {
-        for at in self.axis.ticks() {
-            let x = self.axis.x(at);
-            layer.line(
-                Point::new(x, HEADER_HEIGHT - 5.0),
-                Point::new(x, self.bottom()),
-                Pen::new(ColorRole::Faint, 1.0),
-            );
-            let label = Text {
-                anchor: Anchor::Middle,
-                ..plain_text(Point::new(x, HEADER_HEIGHT - 9.0), format_time(at), 10.0, ColorRole::Muted)
-            };
-            layer.texts.push(label);
+        for (x, at) in self.axis.draw_grid(layer, (HEADER_HEIGHT - 5.0, self.bottom()), 0.0) {
+            SMALL.anchor(Anchor::Middle).write(layer, x, HEADER_HEIGHT - 9.0, &format_time(at));
         }
     }
 
@@ -398,17 +361,11 @@ impl<'a> Waterfall<'a> {
         let rest = format!("{outcome} · {messages}{lost}{breakdown}");
         let at = Point::new(self.list_width + 12.0, 15.0);
         let max_width = self.input.size.0 - at.x - 12.0;
-        let title = shorten(&title, 12.5, max_width * 0.5);
-        // The width table is for regular weight, and bold text is wider.
-        let title_width = text_width(&title, 12.5) * 1.08 + 12.0;
-        layer.texts.push(Text { weight: 600, ..plain_text(at, title, 12.5, ColorRole::Text) });
-        let rest_at = Point::new(at.x + title_width, at.y);
-        layer.texts.push(plain_text(
-            rest_at,
-            shorten(&rest, MIN_TEXT_SIZE, max_width - title_width),
-            MIN_TEXT_SIZE,
-            ColorRole::Muted,
-        ));
+        let font = Font::PLAIN.size(12.5).bold();
+        let title = font.shorten(&title, max_width * 0.5);
+        let title_width = font.width(&title) + 12.0;
+        font.write(layer, at.x, at.y, &title);
+        Font::NOTE.write(layer, at.x + title_width, at.y, &Font::NOTE.shorten(&rest, max_width - title_width));
     }
 
     fn draw_rows(&self, list: &mut DisplayList) {
@@ -419,10 +376,8 @@ impl<'a> Waterfall<'a> {
             let (selected, hovered) =
                 (self.input.selected == Some(target), self.input.hovered == Some(target) && !span.is_root());
             if selected || hovered {
-                let pen = Pen::new(ColorRole::Focus, if selected { 1.5 } else { 1.0 });
-                let width = self.input.size.0 - self.list_width - 8.0;
-                let at = Point::new(self.list_width + 4.0, y - ROW_HEIGHT * 0.5);
-                list.live.rect(at, (width, ROW_HEIGHT), 4.0, Some(ColorRole::Faint), Some(pen));
+                let ends = (self.list_width + 4.0, self.input.size.0 - 4.0);
+                highlight_row(&mut list.live, ends, y, Some(if selected { 1.5 } else { 1.0 }));
             }
             self.draw_label(row, span, y, selected, &mut list.live);
             match span.is_root() {
@@ -434,12 +389,7 @@ impl<'a> Waterfall<'a> {
             }
         }
         if let Some(hint) = self.scroll_hint() {
-            let at = Point::new(self.axis.right, self.input.size.1 - 6.0);
-            list.live.texts.push(Text {
-                anchor: Anchor::End,
-                halo: true,
-                ..plain_text(at, hint, 10.0, ColorRole::Muted)
-            });
+            SMALL.anchor(Anchor::End).write(&mut list.live, self.axis.right, self.input.size.1 - 6.0, &hint);
         }
     }
 
@@ -457,15 +407,12 @@ impl<'a> Waterfall<'a> {
     /// Draws a span's label: the receiver's glyph, the message name and the receiver's name.
     fn draw_label(&self, row: Row, span: &Span, y: f32, bold: bool, layer: &mut Layer) {
         let x = self.list_width + 15.0 + f32::from(row.depth.min(INDENT.1)) * INDENT.0;
-        let (glyph, family) = self.node_glyph(span.node);
-        let pen = Pen::new(ColorRole::Family(family), 1.2);
-        draw_glyph(layer, glyph, Point::new(x, y), 0.17, 0.0, Some(ColorRole::FamilyFill(family)), Some(pen));
+        let icon @ (_, family) = self.node_glyph(span.node);
+        draw_icon(layer, icon, Point::new(x, y));
         let name = self.input.world.name(span.node);
         let name = if span.is_root() { tr!("{} {name}", span.name) } else { format!("{} → {name}", span.name) };
-        let name = shorten(&name, MIN_TEXT_SIZE, self.axis.left - x - 16.0);
-        let mut name = plain_text(Point::new(x + 9.0, y + 3.5), name, MIN_TEXT_SIZE, ColorRole::FamilyText(family));
-        name.weight = if bold { 600 } else { 400 };
-        layer.texts.push(name);
+        let font = Font::PLAIN.bold_if(bold).color(ColorRole::FamilyText(family));
+        font.write(layer, x + 9.0, y + 3.5, &font.shorten(&name, self.axis.left - x - 16.0));
     }
 
     /// Draws the root span, whose only own time is its disk wait, with a dotted line up to the response.
@@ -477,18 +424,11 @@ impl<'a> Waterfall<'a> {
             layer.line(Point::new(self.x(span.sent), y), tip, Pen::new(color, 1.25).dash(Dash::Dotted));
             if tip.x < self.axis.right {
                 layer.circle(tip, 3.0, Some(ColorRole::Paper), Some(Pen::new(color, 1.4)));
-                let fits_right = tip.x + 64.0 < self.input.size.0;
-                let x = if fits_right { tip.x + 7.0 } else { tip.x - 7.0 };
-                let label = plain_text(Point::new(x, y + 3.5), "response".to_owned(), 10.0, ColorRole::Muted);
-                layer.texts.push(Text {
-                    anchor: if fits_right { Anchor::Start } else { Anchor::End },
-                    halo: true,
-                    ..label
-                });
+                self.write_beside(tip, SMALL, "response", layer);
             }
         }
         if x >= self.axis.left && x <= self.axis.right {
-            layer.line(Point::new(x, y - BAR_HALF_HEIGHT), Point::new(x, y + BAR_HALF_HEIGHT), Pen::new(color, 2.0));
+            layer.vertical(x, (y - BAR_HALF_HEIGHT, y + BAR_HALF_HEIGHT), Pen::new(color, 2.0));
         }
         let end = (span.sent + span.stored).min(span.end);
         draw_hatched_box(layer, color, (self.x(span.sent), self.x(end)), y);
@@ -540,9 +480,8 @@ impl<'a> Waterfall<'a> {
     /// Draws a span's duration, if there is room.
     fn draw_duration(&self, time: Micros, x: f32, y: f32, layer: &mut Layer) {
         let label = format_duration(time);
-        if x > self.axis.left && x + 8.0 + text_width(&label, 10.0) < self.axis.right {
-            let label = plain_text(Point::new(x + 7.0, y + 3.5), label, 10.0, ColorRole::Muted);
-            layer.texts.push(Text { halo: true, ..label });
+        if x > self.axis.left && x + 8.0 + SMALL.width(&label) < self.axis.right {
+            SMALL.write(layer, x + 7.0, y + 3.5, &label);
         }
     }
 
@@ -551,16 +490,15 @@ impl<'a> Waterfall<'a> {
             return;
         }
         layer.cross(at, 4.0, Pen::new(ColorRole::Warn, 2.0));
-        let reason = Vocabulary::Metric.standard(reason);
-        let width = text_width(&reason, MIN_TEXT_SIZE);
-        let fits_right = at.x + 9.0 + width < self.axis.right;
-        let label = plain_text(
-            Point::new(if fits_right { at.x + 9.0 } else { at.x - 9.0 }, at.y + 3.5),
-            reason.into_owned(),
-            MIN_TEXT_SIZE,
-            ColorRole::WarnText,
-        );
-        layer.texts.push(Text { anchor: if fits_right { Anchor::Start } else { Anchor::End }, halo: true, ..label });
+        self.write_beside(at, Font::CAPTION.color(ColorRole::WarnText), &Vocabulary::Metric.standard(reason), layer);
+    }
+
+    /// Writes a text to the right of a mark, or to its left if there is no room.
+    fn write_beside(&self, at: Point, font: Font, text: &str, layer: &mut Layer) {
+        match at.x + 9.0 + font.width(text) < self.axis.right {
+            true => font.write(layer, at.x + 9.0, at.y + 3.5, text),
+            false => font.anchor(Anchor::End).write(layer, at.x - 9.0, at.y + 3.5, text),
+        }
     }
 
     /// Draws the critical path as a thick line below each of its segments, with connectors between rows.
@@ -579,14 +517,8 @@ impl<'a> Waterfall<'a> {
             if let Some(previous) =
                 last.filter(|previous| *previous != index && (is_visible(*previous) || is_visible(index)))
             {
-                let at = self.axis.x(leg.from);
-                if at >= self.axis.left && at <= self.axis.right {
-                    layer.line(
-                        Point::new(at, underline_y(previous)),
-                        Point::new(at, underline_y(index)),
-                        Pen::new(ColorRole::Text, 1.0),
-                    );
-                }
+                let heights = (underline_y(previous), underline_y(index));
+                self.axis.draw_cursor(layer, leg.from, heights, Pen::new(ColorRole::Text, 1.0), None);
             }
             if is_visible(index) && from < until {
                 layer.line(Point::new(from, underline_y(index)), Point::new(until, underline_y(index)), pen);
@@ -604,9 +536,9 @@ impl<'a> Waterfall<'a> {
         let y = height - 9.0;
         let color = ColorRole::Muted;
         let mut x = self.list_width + 14.0;
-        let hint_width = self.scroll_hint().map_or(0.0, |hint| text_width(&hint, 10.0) + 20.0);
+        let hint_width = self.scroll_hint().map_or(0.0, |hint| SMALL.width(&hint) + 20.0);
         for (index, name) in LEGEND.into_iter().enumerate() {
-            let entry_width = 22.0 + 6.0 + text_width(name, 10.0) + 12.0;
+            let entry_width = 22.0 + 6.0 + SMALL.width(name) + 12.0;
             if x + entry_width > width - hint_width {
                 return;
             }
@@ -622,28 +554,17 @@ impl<'a> Waterfall<'a> {
                 4 => draw_hatched_box(layer, color, ends, y),
                 _ => layer.cross(Point::new(x + 14.0, y), 3.5, Pen::new(ColorRole::Warn, 1.8)),
             }
-            layer.texts.push(plain_text(Point::new(x + 27.0, y + 3.5), name.to_owned(), 10.0, ColorRole::Muted));
+            SMALL.write(layer, x + 27.0, y + 3.5, name);
             x += entry_width;
         }
     }
 
     /// Draws cursors at the current time and the hovered time.
     fn draw_cursors(&self, layer: &mut Layer) {
-        let mut draw_cursor = |at: Time, color: ColorRole, width: f32, is_labeled: bool| {
-            let x = self.axis.x(at);
-            if x < self.axis.left || x > self.axis.right {
-                return;
-            }
-            layer.line(Point::new(x, HEADER_HEIGHT - 5.0), Point::new(x, self.bottom()), Pen::new(color, width));
-            if is_labeled {
-                let label = format!("{} s", format_time(at));
-                let label = plain_text(Point::new(x, HEADER_HEIGHT - 9.0), label, 10.0, color);
-                layer.texts.push(Text { anchor: Anchor::Middle, weight: 600, halo: true, ..label });
-            }
-        };
-        draw_cursor(self.input.world.now(), ColorRole::Text, 1.5, false);
+        let heights = (HEADER_HEIGHT - 5.0, self.bottom());
+        self.axis.draw_cursor(layer, self.input.world.now(), heights, Pen::new(ColorRole::Text, 1.5), None);
         if let Some(at) = self.input.instant {
-            draw_cursor(at, ColorRole::Focus, 1.0, true);
+            self.axis.draw_cursor(layer, at, heights, Pen::new(ColorRole::Focus, 1.0), Some(HEADER_HEIGHT - 9.0));
         }
     }
 
@@ -691,6 +612,12 @@ fn visible_range(input: &TraceInput, request: &Request) -> (Time, Time) {
     (Time(request.begun.0.saturating_sub(margin.0)), request.begun + Micros(span) + margin + margin)
 }
 
+/// Shades a row, and outlines it with a line of some width.
+fn highlight_row(layer: &mut Layer, (from, to): (f32, f32), y: f32, outline: Option<f32>) {
+    let pen = outline.map(|width| Pen::new(ColorRole::Focus, width));
+    layer.rect(Point::new(from, y - ROW_HEIGHT * 0.5), (to - from, ROW_HEIGHT), 4.0, Some(ColorRole::Faint), pen);
+}
+
 /// Draws a box on a row.
 fn draw_box(layer: &mut Layer, (from, to): (f32, f32), y: f32, fill: Option<ColorRole>, pen: Pen) {
     if to > from {
@@ -704,13 +631,7 @@ fn draw_hatched_box(layer: &mut Layer, color: ColorRole, (from, to): (f32, f32),
         return;
     }
     let (top, bottom) = (y - BAR_HALF_HEIGHT, y + BAR_HALF_HEIGHT);
-    layer.rect(
-        Point::new(from, top),
-        (to - from, bottom - top),
-        0.0,
-        Some(ColorRole::Paper),
-        Some(Pen::new(color, 1.1)),
-    );
+    draw_box(layer, (from, to), y, Some(ColorRole::Paper), Pen::new(color, 1.1));
     let mut x = from + HATCH_SPACING - (bottom - top);
     while x < to {
         // A diagonal that rises to the right, clipped at both sides.

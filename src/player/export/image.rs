@@ -2,12 +2,11 @@
 
 use crate::model::World;
 use crate::model::state::Panel;
-use crate::player::export::sheet::Font;
 use crate::player::parts::{LinkedViews, Playback, Viewport};
 use crate::player::queries::narration::Shot;
 use crate::player::queries::state_view;
 use crate::player::queries::step_panels::{PanelPlace, StepPanels};
-use crate::scene::{Anchor, ColorRole, DisplayList, Layer, Pen, Point, Target, Text, View, shorten, text_width};
+use crate::scene::{Anchor, ColorRole, DisplayList, Font, Layer, Pen, Point, Target, View};
 use crate::sim::{NodeId, format_time};
 use crate::story::{Pace, Story};
 use crate::timeline::Timeline;
@@ -167,32 +166,19 @@ impl ImageComposer {
         clear_area(layer, Rect { x: 0.0, y: height - FOOTER_HEIGHT, width, height: FOOTER_HEIGHT });
         let exact = format_time(timeline.now());
         let time = format!("t = {} s", if self.shows_tenths { &exact[..exact.len() - 2] } else { &exact });
-        let mut size = if width < NARROW_WIDTH { SMALL_FOOTER_FONT } else { 13.0 };
-        let label = |x, above_bottom: f32, text, size, ink, anchor| Text {
-            at: Point::new(x, height - above_bottom),
-            text,
-            size,
-            weight: 400,
-            ink,
-            alpha: 255,
-            anchor,
-            halo: false,
-        };
-        let room = width - text_width(&time, size) - 36.0;
-        let clock = label(width - 12.0, 9.5, time, size, ColorRole::Muted, Anchor::End);
-        let mut lines = vec![(9.5, self.caption.clone())];
-        if text_width(&self.caption, size) > room {
-            size = SMALL_FOOTER_FONT;
-            if let [first, rest @ ..] = &Font::NOTE.size(size).wrap(&self.caption, room)[..]
-                && !rest.is_empty()
-            {
-                lines = vec![(16.0, first.clone()), (4.0, shorten(&rest.join(" "), size, room))];
+        let clock_font = Font::NOTE.size(if width < NARROW_WIDTH { SMALL_FOOTER_FONT } else { 13.0 });
+        let room = width - clock_font.width(&time) - 36.0;
+        let font =
+            Font::PLAIN.size(if clock_font.width(&self.caption) > room { SMALL_FOOTER_FONT } else { clock_font.size });
+        match &font.wrap(&self.caption, room)[..] {
+            [] => {}
+            [only] => font.write(layer, 12.0, height - 9.5, only),
+            [first, rest @ ..] => {
+                font.write(layer, 12.0, height - 16.0, first);
+                font.write(layer, 12.0, height - 4.0, &font.shorten(&rest.join(" "), room));
             }
         }
-        for (above_bottom, text) in lines.into_iter().filter(|(_, text)| !text.is_empty()) {
-            layer.texts.push(label(12.0, above_bottom, text, size, ColorRole::Text, Anchor::Start));
-        }
-        layer.texts.push(clock);
+        clock_font.anchor(Anchor::End).write(layer, width - 12.0, height - 9.5, &time);
     }
 }
 

@@ -10,7 +10,6 @@ pub mod image;
 pub mod links;
 pub mod markdown;
 pub mod paired_image;
-mod paired_plot;
 pub mod report;
 mod sheet;
 pub mod svg_recorder;

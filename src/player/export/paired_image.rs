@@ -5,22 +5,25 @@ use std::rc::Rc;
 use crate::player::parts::{Findings, LinkedViews, Playback, Viewport};
 use crate::player::queries::differences::side_names;
 use crate::player::queries::outcome::{Outcome, SIDE_LETTERS};
-use crate::player::queries::paired_charts::MAX_CHARTS;
+use crate::player::queries::paired_charts::{MAX_CHARTS, PairedChart};
 use crate::player::text::translated;
-use crate::scene::{Anchor, ColorRole, DisplayList, LayoutKind, Point};
+use crate::scene::{Anchor, ColorRole, DisplayList, Font, LayoutKind, Pen, Point};
+use crate::sim::Time;
 use crate::timeline::Timeline;
 use crate::trace::WINDOW;
-use crate::views::{Rect, ViewKind};
+use crate::views::{Chart, ChartInput, Line, Rect, ViewKind, chart_with_pens};
 
 use super::image::split_areas;
-use super::paired_plot::{SIDE_PENS, draw_plot};
-use super::sheet::{Font, Sheet};
+use super::sheet::Sheet;
 use super::table::Table;
 
 /// The size of a still image of both canvases.
 pub const PAIR_IMAGE_SIZE: (f32, f32) = (960.0, 760.0);
 /// The height that a node needs with its name and status.
 pub(super) const NODE_HEIGHT: f32 = 64.0;
+/// As in the app, the line of A is wide and pale, so both show where they are equal.
+pub(super) const SIDE_PENS: [Pen; 2] =
+    [Pen::new(ColorRole::Series(1), 5.0).alpha(130), Pen::new(ColorRole::Series(0), 2.0)];
 const PADDING: f32 = 10.0;
 const NAME_FONT: Font = Font::BODY.bold();
 const PLOT_HEIGHT: f32 = 140.0;
@@ -122,19 +125,38 @@ impl PairComposer {
         let outcome = self.incident.clone().unwrap_or_else(|| self.findings.so_far(sides, WINDOW));
         let differences = self.findings.differences(sides);
         for difference in differences.iter().take(MAX_LISTED_CHANGES) {
-            sheet.bullet(&difference.change, Font::SMALL);
+            sheet.bullet(&difference.change, Font::PLAIN);
         }
         if differences.len() > MAX_LISTED_CHANGES {
-            sheet.bullet("…", Font::SMALL);
+            sheet.bullet("…", Font::PLAIN);
         }
         sheet.take(PADDING);
         for chart in &outcome.charts {
             if sheet.area.height >= PLOT_HEIGHT + MIN_TABLE_HEIGHT {
-                draw_plot(chart, &outcome, sheet.take(PLOT_HEIGHT), &mut sheet.list.over);
+                let Rect { x, y, width, height } = sheet.take(PLOT_HEIGHT);
+                sheet.list.over.append(&draw_chart(chart, &outcome, (width, height)).live, Point::new(x, y));
             }
         }
-        sheet.table(&Table::of_outcome(&outcome), Font::SMALL);
+        sheet.table(&Table::of_outcome(&outcome), Font::PLAIN);
     }
+}
+
+/// Draws both runs' lines, with each run's worst value in the legend.
+pub(super) fn draw_chart(chart: &PairedChart, outcome: &Outcome, size: (f32, f32)) -> DisplayList {
+    let line = |side: usize| {
+        let name = format!("{} {}", SIDE_LETTERS[side], chart.extreme(side));
+        Line { name, points: chart.lines[side].clone(), steps: false }
+    };
+    let title = tr!("{} ({})", translated(&chart.title), chart.extreme_name());
+    let (span, faults) = ((Time::ZERO, outcome.until), outcome.faults.clone());
+    let charts = &[Chart { title, unit: chart.unit, span, lines: vec![line(0), line(1)], faults, ..Chart::default() }];
+    let mut list = DisplayList::default();
+    chart_with_pens(
+        &ChartInput { charts, size, now: Time(u64::MAX), pointer: None, instant: None },
+        &SIDE_PENS,
+        &mut list,
+    );
+    list
 }
 
 /// Draws a run's canvas. An architecture's replicas become one stack if their column would not fit.
@@ -164,9 +186,9 @@ pub(super) fn draw_name(sheet: &mut Sheet, side: usize, name: &str) {
     let layer = &mut sheet.list.over;
     layer.rect(Point::new(x + PADDING, y), (height, height), height / 4.0, Some(SIDE_PENS[side].ink), None);
     let letter_font = NAME_FONT.color(ColorRole::Paper).anchor(Anchor::Middle);
-    letter_font.write(layer, x + PADDING + height / 2.0, y, SIDE_LETTERS[side].to_owned());
+    letter_font.write_below(layer, x + PADDING + height / 2.0, y, SIDE_LETTERS[side]);
     let indent = height + 2.0 * PADDING;
-    NAME_FONT.write(layer, x + indent, y, NAME_FONT.shorten(&translated(name), width - indent));
+    NAME_FONT.write_below(layer, x + indent, y, &NAME_FONT.shorten(&translated(name), width - indent));
 }
 
 /// Draws the current value of each chart, in columns that stay in place from frame to frame.
@@ -179,7 +201,8 @@ fn draw_readings(sheet: &mut Sheet, side: usize, outcome: &Outcome) {
     let value_font = NAME_FONT.color(SIDE_PENS[side].ink);
     for (index, chart) in outcome.charts.iter().enumerate() {
         let x = titles.x + PADDING + index as f32 * width;
-        Font::NOTE.write(&mut sheet.list.over, x, titles.y, Font::NOTE.shorten(&translated(&chart.title), width));
-        value_font.write(&mut sheet.list.over, x, values.y, chart.latest(side));
+        let title = Font::NOTE.shorten(&translated(&chart.title), width);
+        Font::NOTE.write_below(&mut sheet.list.over, x, titles.y, &title);
+        value_font.write_below(&mut sheet.list.over, x, values.y, &chart.latest(side));
     }
 }

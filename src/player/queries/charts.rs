@@ -15,8 +15,6 @@ use super::metrics::{MOVING_WINDOW, line_name, series, stat_name, unit, unit_and
 
 /// The number of recent records from which a node's load is computed.
 const MAX_LOAD_RECORDS: usize = 12_000;
-/// The number of histogram bins per power of ten.
-const BINS_PER_DECADE: f64 = 10.0;
 
 /// A window's end, its mean queue length, and its CPU utilization in percent.
 pub type LoadSample = (Time, f64, f64);
@@ -132,7 +130,9 @@ pub fn build(
         }
         ChartSeries::Values(name) => {
             let (unit, scale) = unit_and_divisor(name);
-            Chart { unit, spread: Some(histogram(metrics, name, scale)), ..chart }
+            let total = metrics.total(name).unwrap_or_default();
+            let marks = [("p50", total.p50), ("p90", total.p90), ("p99", total.p99)];
+            Chart { unit, spread: Some(Histogram::new(&metrics.values(name), &marks, scale)), ..chart }
         }
         ChartSeries::Waiting(node) | ChartSeries::Busy(node) => {
             let is_utilization = matches!(plotted, ChartSeries::Busy(_));
@@ -327,20 +327,4 @@ fn smoothed_line(name: String, line_spec: &ChartLineSpec, metrics: &Metrics, fro
     let mut index = 0..;
     points.retain(|_| index.next().is_some_and(|index: usize| (last - index).is_multiple_of(stride)));
     Line { name, points, steps: false }
-}
-
-/// Returns a metric's histogram, with logarithmic bins.
-fn histogram(metrics: &Metrics, name: &str, scale: f64) -> Histogram {
-    let values = metrics.values(name);
-    let bin = |value: u64| libm::floor(libm::log10(value.max(1) as f64) * BINS_PER_DECADE) as i32;
-    let edge = |bin: i32| libm::pow(10.0, f64::from(bin) / BINS_PER_DECADE) / scale;
-    let (Some(first), Some(last)) = (values.first(), values.last()) else { return Histogram::default() };
-    let (first, last) = (bin(first.0), bin(last.0));
-    let mut bins: Vec<(f64, f64, u64)> = (first..=last).map(|index| (edge(index), edge(index + 1), 0)).collect();
-    for (value, count) in values {
-        bins[(bin(value) - first) as usize].2 += u64::from(count);
-    }
-    let total = metrics.total(name).unwrap_or_default();
-    let marks = [("p50", total.p50), ("p90", total.p90), ("p99", total.p99)];
-    Histogram { bins, marks: marks.map(|(name, value)| (name, value as f64 / scale)).into() }
 }

@@ -202,17 +202,3 @@ pub fn format_value(value: f64, unit: &'static str) -> String {
     let is_whole = value == 0.0 || unit.is_empty() && value.fract() == 0.0;
     format!("{}{unit}", fixed(value, if is_whole || value >= 99.5 { 0 } else { 1 }))
 }
-
-/// Rounds up to 1, 2 or 5 times a power of ten, so that the scale rarely changes.
-pub fn round_up_scale(value: f64) -> f64 {
-    let mut power = 1.0;
-    while power < 1e12 {
-        for step in [1.0, 2.0, 5.0] {
-            if step * power >= value {
-                return step * power;
-            }
-        }
-        power *= 10.0;
-    }
-    power
-}

@@ -5,10 +5,11 @@ use crate::common::panels::BACKLOG_METRICS;
 use crate::scenario::{ChartLineSpec, Run};
 use crate::sim::{Micros, Time};
 use crate::trace::{Stat, WINDOW};
+use crate::views::nice_top;
 
 use super::comparison::line_title;
 use super::error_chart::split_by_reason;
-use super::metrics::{format_value, round_up_scale, thinned_series, unit};
+use super::metrics::{format_value, thinned_series, unit};
 
 pub const MAX_CHARTS: usize = 4;
 /// The title of an architecture's chart of errors.
@@ -41,7 +42,7 @@ impl PairedChart {
 
     /// Returns the value at the top edge.
     pub fn top(&self) -> f64 {
-        round_up_scale(self.values(0).chain(self.values(1)).fold(0.0, f64::max))
+        nice_top(self.values(0).chain(self.values(1)).fold(1.0, f64::max))
     }
 
     /// Returns the area between the two lines, relative to the chart's height.

@@ -2,11 +2,12 @@
 
 use crate::player::queries::error_chart::split_by_reason;
 use crate::player::queries::hidden_lines::without_hidden_lines;
-use crate::player::queries::metrics::{MOVING_WINDOW, format_value, line_name, round_up_scale, series, unit, units};
+use crate::player::queries::metrics::{MOVING_WINDOW, format_value, line_name, series, unit, units};
 use crate::scenario::{ChartLineSpec, ChartSpec, Screen, Term};
 use crate::sim::{Micros, Time};
 use crate::timeline::{MarkKind, Timeline};
 use crate::trace::{MAX_WINDOWS, Metrics, Stat, WINDOW};
+use crate::views::nice_top;
 
 /// The time range of a small chart.
 pub const CHART_DURATION: Micros = Micros::secs(20);
@@ -130,7 +131,7 @@ pub fn experiment_range(timeline: &Timeline) -> Option<(Time, Time, Micros)> {
 }
 
 fn y_max(lines: &[ChartLine]) -> f64 {
-    round_up_scale(lines.iter().flat_map(|line| &line.points).filter_map(|(_, value)| *value).fold(0.0, f64::max))
+    nice_top(lines.iter().flat_map(|line| &line.points).filter_map(|(_, value)| *value).fold(1.0, f64::max))
 }
 
 fn chart_line(line: &ChartLineSpec, spec: &ChartSpec, metrics: &Metrics, frame: &ChartFrame) -> ChartLine {

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use crate::scene::context::Scene;
 use crate::scene::layout::{MAX_LANE_MARGIN, MapArea};
 use crate::scene::nodes::glyph::ARC_REACH;
-use crate::scene::nodes::labels::Font;
+use crate::scene::nodes::labels::LabelSizes;
 use crate::scene::output::geometry::{BoundingBox, Point, bounding_box};
 use crate::scene::output::layer::{Dash, Layer, Pen, Text};
 use crate::scene::output::text::text_width;
@@ -50,7 +50,7 @@ impl Area {
     /// Returns the box around an area's nodes and their names, or `None` if it has no nodes.
     fn around(scene: &Scene, area: &MapArea) -> Option<Area> {
         let (world, layout) = (scene.world, scene.layout);
-        let font = if scene.view.is_small() { Font::COMPACT } else { Font::REGULAR };
+        let font = if scene.view.is_small() { LabelSizes::COMPACT } else { LabelSizes::REGULAR };
         let mut centers = Vec::new();
         let mut name_width = 0.0f32;
         let mut has_zones = false;
@@ -83,7 +83,7 @@ impl Area {
 
     /// Returns the box of a lane. Unlike a map's, it does not follow a dragged node, which can therefore leave it.
     fn of_lane(scene: &Scene, name: &Rc<str>, corners: [Point; 2]) -> Area {
-        let font = if scene.view.is_small() { Font::COMPACT } else { Font::REGULAR };
+        let font = if scene.view.is_small() { LabelSizes::COMPACT } else { LabelSizes::REGULAR };
         let [min, max] = corners.map(|corner| scene.view.to_screen(corner));
         let body = largest_body(scene);
         let margin = scene.view.aspect().to_world(MAX_LANE_MARGIN);

@@ -3,7 +3,7 @@
 use crate::model::{Family, Node};
 use crate::scene::context::Scene;
 use crate::scene::layout::Frame;
-use crate::scene::nodes::labels::Font;
+use crate::scene::nodes::labels::LabelSizes;
 use crate::scene::output::geometry::{BoundingBox, Path, Point, bounding_box};
 use crate::scene::output::layer::{Anchor, Dash, Layer, Pen, Text};
 use crate::scene::output::text::text_width;
@@ -43,8 +43,8 @@ fn measure_frame(scene: &Scene, frame: &Frame) -> Option<DrawnFrame> {
         corners.extend([min, max]);
         if sprite.card.is_none() {
             // Its name and its status are below it.
-            let half_width = text_width(&scene.layout.label(scene.world, id), Font::REGULAR.name_size) * 0.5;
-            let bottom = max.y + Font::REGULAR.height(true);
+            let half_width = text_width(&scene.layout.label(scene.world, id), LabelSizes::REGULAR.name_size) * 0.5;
+            let bottom = max.y + LabelSizes::REGULAR.height(true);
             corners.extend([-half_width, half_width].map(|dx| Point::new(sprite.at.x + dx, bottom)));
         }
     }

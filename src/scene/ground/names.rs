@@ -4,7 +4,7 @@ use crate::model::{Family, Node};
 use crate::scene::context::Scene;
 use crate::scene::layout::LayoutKind;
 use crate::scene::nodes::glyph::{ARC_REACH, STAR_REACH, Sprite};
-use crate::scene::nodes::labels::{Font, LabelRequest, Surroundings, place_labels};
+use crate::scene::nodes::labels::{LabelRequest, LabelSizes, Surroundings, place_labels};
 use crate::scene::output::display_list::{DisplayList, StatusLine};
 use crate::scene::output::geometry::{BoundingBox, Point, bounding_box};
 use crate::scene::output::layer::{Anchor, Text};
@@ -74,7 +74,7 @@ fn request(scene: &Scene, id: NodeId, node: &Node, sprite: &Sprite) -> LabelRequ
 }
 
 /// Labels a group as a whole, because none of its nodes has room for a name.
-fn draw_group_title(scene: &Scene, list: &mut DisplayList, template: u32, title: &str, font: Font) {
+fn draw_group_title(scene: &Scene, list: &mut DisplayList, template: u32, title: &str, font: LabelSizes) {
     let members = || scene.shapes().filter(|(_, node, _)| node.template == template).map(|(_, _, sprite)| sprite);
     let Some((min, max)) = bounding_box(members().map(|sprite| sprite.at)) else { return };
     let gap = members().next().map_or(0.0, |sprite| scene.radius(sprite)) + 3.0;

@@ -6,7 +6,7 @@ use crate::model::Node;
 use crate::scene::ground::{TITLE_HEIGHT, frame_margin};
 use crate::scene::layout::{Aspect, Footprint, Layout, LayoutKind};
 use crate::scene::nodes::glyph::{ARC_REACH, STAR_REACH, glyph_for_kind, radius, scale_for_zoom};
-use crate::scene::nodes::labels::{Font, MIN_STATUS_WIDTH};
+use crate::scene::nodes::labels::{LabelSizes, MIN_STATUS_WIDTH};
 use crate::scene::output::geometry::{Point, clamp};
 use crate::scene::view::{Camera, FIT_ZOOM, MIN_ZOOM, View};
 
@@ -113,7 +113,7 @@ pub(in crate::scene) fn fit(view: &View, layout: &Layout) -> (Camera, Point) {
     // A large layout is represented by two nameless nodes at its corners.
     let corners = [min, max].map(Footprint::nameless);
     let footprints = if layout.footprints().is_empty() { &corners } else { layout.footprints() };
-    let font = if view.is_small() { Font::COMPACT } else { Font::REGULAR };
+    let font = if view.is_small() { LabelSizes::COMPACT } else { LabelSizes::REGULAR };
     let is_flat_ring = layout.kind() == LayoutKind::Ring && y.length < FLAT_RING_HEIGHT;
     let mut scale = scales(view, layout, &x, &y);
     let mut is_beside = vec![is_flat_ring; footprints.len()];
@@ -172,7 +172,7 @@ fn scales(view: &View, layout: &Layout, x: &Axis, y: &Axis) -> Point {
 }
 
 /// Returns whether a node's column is so tight that names do not fit between its nodes.
-fn is_crowded(own: &Footprint, all: &[Footprint], scale: Point, glyph: f32, font: Font) -> bool {
+fn is_crowded(own: &Footprint, all: &[Footprint], scale: Point, glyph: f32, font: LabelSizes) -> bool {
     let label_width = own.name_width * font.name_size;
     all.iter().any(|other| {
         let (dx, dy) = ((other.at.x - own.at.x).abs() * scale.x, (other.at.y - own.at.y).abs() * scale.y);
@@ -189,7 +189,7 @@ struct Reach {
 }
 
 impl Reach {
-    fn of(footprint: &Footprint, glyph: f32, font: Font, is_beside: bool, view: &View, layout: &Layout) -> Reach {
+    fn of(footprint: &Footprint, glyph: f32, font: LabelSizes, is_beside: bool, view: &View, layout: &Layout) -> Reach {
         if let Some(half) = footprint.template.and_then(|template| layout.card_half_size(template)) {
             let is_boxed = layout.has_lanes() || !layout.map_areas().is_empty() && !layout.has_cards();
             let margin = if is_boxed { REGION_MARGIN - CARD_MARGIN } else { CARD_MARGIN };

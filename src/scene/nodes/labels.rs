@@ -31,7 +31,7 @@ pub struct PlacedLabel {
     /// The same for the status line, which is on the side of the name that faces away from the node.
     pub status_at: Point,
     pub anchor: Anchor,
-    /// The name, abbreviated only if it is wider than [`Font::max_name_width`].
+    /// The name, abbreviated only if it is wider than [`LabelSizes::max_name_width`].
     pub text: String,
     /// The width kept free for the status line, or 0.
     pub status_width: f32,
@@ -74,16 +74,18 @@ const OMISSION_COST: u32 = 200;
 
 /// The font sizes of a name and its status line.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Font {
+pub struct LabelSizes {
     pub name_size: f32,
     pub status_size: f32,
     /// Wider names are abbreviated. It allows for at least 20 characters, so what remains is still readable.
     pub max_name_width: f32,
 }
 
-impl Font {
-    pub const REGULAR: Font = Font { name_size: NAME_SIZE, status_size: STATUS_SIZE, max_name_width: 200.0 };
-    pub const COMPACT: Font = Font { name_size: MIN_TEXT_SIZE, status_size: MIN_TEXT_SIZE, max_name_width: 150.0 };
+impl LabelSizes {
+    pub const REGULAR: LabelSizes =
+        LabelSizes { name_size: NAME_SIZE, status_size: STATUS_SIZE, max_name_width: 200.0 };
+    pub const COMPACT: LabelSizes =
+        LabelSizes { name_size: MIN_TEXT_SIZE, status_size: MIN_TEXT_SIZE, max_name_width: 150.0 };
 
     /// Returns the distance from a name's baseline to that of its status line.
     fn line_height(self) -> f32 {
@@ -117,20 +119,20 @@ struct Candidate {
 }
 
 /// Places the names in the regular font, or in the compact one if that shows more of them or their status lines.
-pub fn place_labels(requests: &[LabelRequest], surroundings: &Surroundings) -> (Font, Vec<PlacedLabel>) {
+pub fn place_labels(requests: &[LabelRequest], surroundings: &Surroundings) -> (LabelSizes, Vec<PlacedLabel>) {
     let shown = |labels: &[PlacedLabel]| (labels.len(), labels.iter().filter(|label| label.status_width > 0.0).count());
     let named = || requests.iter().filter(|request| !request.text.is_empty());
     let wanted = (named().count(), named().filter(|request| request.has_status).count());
-    let regular = place_in_font(requests, surroundings, Font::REGULAR);
+    let regular = place_in_font(requests, surroundings, LabelSizes::REGULAR);
     let is_improvable = shown(&regular) < wanted && wanted.0 <= MAX_OPTIMIZED;
-    let compact = is_improvable.then(|| place_in_font(requests, surroundings, Font::COMPACT));
+    let compact = is_improvable.then(|| place_in_font(requests, surroundings, LabelSizes::COMPACT));
     match compact.filter(|compact| shown(compact) > shown(&regular)) {
-        Some(compact) => (Font::COMPACT, compact),
-        None => (Font::REGULAR, regular),
+        Some(compact) => (LabelSizes::COMPACT, compact),
+        None => (LabelSizes::REGULAR, regular),
     }
 }
 
-fn place_in_font(requests: &[LabelRequest], surroundings: &Surroundings, font: Font) -> Vec<PlacedLabel> {
+fn place_in_font(requests: &[LabelRequest], surroundings: &Surroundings, font: LabelSizes) -> Vec<PlacedLabel> {
     let texts: Vec<String> =
         requests.iter().map(|request| abbreviate(&request.text, font.name_size, font.max_name_width)).collect();
     let mut candidates: Vec<Vec<Candidate>> = (texts.iter().enumerate())
@@ -174,7 +176,7 @@ fn find_candidates(
     index: usize,
     name_width: f32,
     surroundings: &Surroundings,
-    font: Font,
+    font: LabelSizes,
 ) -> Vec<Candidate> {
     let request = &requests[index];
     if request.text.is_empty() {

@@ -10,6 +10,7 @@ use super::glyph::Sprite;
 use crate::scene::context::Scene;
 use crate::scene::layout::Form;
 use crate::scene::output::display_list::{DisplayList, Dot};
+use crate::scene::output::font::Font;
 use crate::scene::output::geometry::{BoundingBox, Point};
 use crate::scene::output::layer::{Anchor, Item, Layer, MIN_TEXT_SIZE, Pen, Text};
 use crate::scene::output::placer::TextPlacer;
@@ -18,6 +19,7 @@ use crate::scene::output::theme::ColorRole;
 use crate::scene::traffic::journeys::ON_TIME;
 use crate::scene::traffic::messages::{colors, progress};
 
+const CENTERED: Font = Font::PLAIN.anchor(Anchor::Middle);
 const PADDING: f32 = 7.0;
 /// From this height on, the name has a line above the slots, and from that one on, the status has a line below them.
 pub(in crate::scene) const TWO_LINES: f32 = 38.0;
@@ -200,11 +202,7 @@ impl<'a> Station<'a> {
         let mut at = self.body.min.offset(flow.y, flow.x, RADIUS).offset(flow.x, flow.y, -4.0);
         for (text, color) in tags {
             layer.circle(at, RADIUS, Some(color), None);
-            layer.texts.push(Text {
-                weight: 600,
-                halo: false,
-                ..Text::label(at.offset(0.0, 1.0, 4.0), text, ColorRole::Paper)
-            });
+            CENTERED.bold().color(ColorRole::Paper).write(layer, at.x, at.y + 4.0, &text);
             let step = if flow.x > 0.0 && self.height < TWO_LINES {
                 Point::new(-1.0, 0.0)
             } else {
@@ -280,10 +278,7 @@ impl<'a> Station<'a> {
     /// Draws the value and the status. A low card has its status outside, where it cannot be taken for a neighbor's.
     fn draw_status(&self, scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer) {
         let fits = |text: &str| !text.is_empty() && text_width(text, MIN_TEXT_SIZE) < self.room();
-        let line = |y: f32, text: &str, color| Text {
-            halo: false,
-            ..Text::label(Point::new(self.sprite.at.x, y), text, color)
-        };
+        let line = |y: f32, text: &str, color| CENTERED.color(color).text(Point::new(self.sprite.at.x, y), text.into());
         let mut value = self.value(scene);
         if self.is_plain() && self.height >= TWO_LINES && fits(&value) {
             layer.texts.push(line(self.worker.y + 5.0, &std::mem::take(&mut value), ColorRole::Text));

@@ -35,7 +35,7 @@ impl DisplayList {
 }
 
 impl Layer {
-    fn append(&mut self, other: &Layer, origin: Point) {
+    pub(crate) fn append(&mut self, other: &Layer, origin: Point) {
         let moved = |at: Point| Point::new(at.x + origin.x, at.y + origin.y);
         for mut item in other.items.iter().copied() {
             match &mut item {

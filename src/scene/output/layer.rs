@@ -1,5 +1,6 @@
 //! Drawing primitives, and the layers that hold them.
 
+use super::font::Font;
 use super::geometry::{BoundingBox, Path, Point};
 use super::theme::ColorRole;
 
@@ -160,16 +161,7 @@ pub struct Text {
 impl Text {
     /// Creates a small label that stays legible on top of lines.
     pub(in crate::scene) fn label(at: Point, text: impl Into<String>, color: ColorRole) -> Text {
-        Text {
-            at,
-            text: text.into(),
-            size: MIN_TEXT_SIZE,
-            weight: 400,
-            ink: color,
-            alpha: 255,
-            anchor: Anchor::Middle,
-            halo: true,
-        }
+        Font::CAPTION.color(color).anchor(Anchor::Middle).text(at, text.into())
     }
 }
 
@@ -205,6 +197,9 @@ impl Layer {
     pub fn line(&mut self, from: Point, to: Point, pen: Pen) {
         self.items.push(Item::Line { from, to, pen });
     }
+    pub(crate) fn vertical(&mut self, x: f32, (top, bottom): (f32, f32), pen: Pen) {
+        self.line(Point::new(x, top), Point::new(x, bottom), pen);
+    }
     pub(in crate::scene) fn path(&mut self, path: &Path, pen: Pen) {
         let Path { from, control: via, to, is_straight: straight } = *path;
         self.items.push(if straight { Item::Line { from, to, pen } } else { Item::Curve { from, via, to, pen } });
@@ -221,14 +216,8 @@ impl Layer {
         self.items.push(Item::Shape { outline: Outline::Circle { at, radius }, fill, pen });
     }
     /// Adds a rectangle whose top left corner is `at`.
-    pub fn rect(
-        &mut self,
-        at: Point,
-        (width, height): (f32, f32),
-        radius: f32,
-        fill: Option<ColorRole>,
-        pen: Option<Pen>,
-    ) {
+    pub fn rect(&mut self, at: Point, size: (f32, f32), radius: f32, fill: Option<ColorRole>, pen: Option<Pen>) {
+        let (width, height) = size;
         self.items.push(Item::Shape { outline: Outline::Rect { at, width, height, radius }, fill, pen });
     }
     /// Adds a closed polygon.

@@ -5,9 +5,9 @@ mod moves;
 mod phone;
 
 use crate::model::state::{Card, Picture};
-use crate::scene::{Anchor, CardFrame, ColorRole, DisplayList, MIN_TEXT_SIZE, Pen, Point};
+use crate::scene::{Anchor, CardFrame, ColorRole, DisplayList, Font, MIN_TEXT_SIZE, Pen, Point};
 
-use super::painter::{Font, PanelPainter, Rect};
+use super::painter::{PanelPainter, Rect};
 use moves::PlacedChip;
 pub(super) use phone::draw_screens;
 
@@ -148,12 +148,8 @@ fn draw_card(
     let parts = Parts::of(card, !note.is_empty()).within(area.height, note_color == ColorRole::WarnText);
     let max_scale = if area.width >= ROOMY_WIDTH { MAX_SCALE } else { 1.0 };
     let scale = (area.height / parts.height()).clamp(MIN_SCALE, max_scale);
-    let font = |size: f32, weight, color| Font {
-        size: (size * scale.sqrt()).round().max(MIN_TEXT_SIZE),
-        weight,
-        color,
-        halo: false,
-    };
+    let scaled = |size: f32| Font::PLAIN.size((size * scale.sqrt()).round().max(MIN_TEXT_SIZE));
+    let font = |size: f32, weight, color| Font { weight, color, ..scaled(size) };
     let mut rest = area.inset(if area.width < 120.0 { 4.0 } else { 8.0 }, PADDING * 0.5 * scale);
     let spare = (area.height - parts.height() * scale).max(0.0);
 

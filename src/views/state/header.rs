@@ -1,9 +1,9 @@
 //! A panel's title, note and legend, which give way to its widget when the panel is low.
 
 use crate::model::state::{Chip, Fill, Hue, Panel, Series, Widget};
-use crate::scene::{Anchor, ColorRole, Pen, Point};
+use crate::scene::{Anchor, ColorRole, Font, Pen, Point};
 
-use super::painter::{Font, PanelPainter, Rect};
+use super::painter::{PanelPainter, Rect};
 
 const TITLE_HEIGHT: f32 = 18.0;
 pub(super) const LINE_HEIGHT: f32 = 15.0;
@@ -51,7 +51,7 @@ pub(super) fn has_crosses(series: &Series) -> bool {
 }
 
 /// Adds the meaning of a percentile's name.
-pub(super) fn spell_out(name: &str) -> &str {
+pub(in crate::views) fn spell_out(name: &str) -> &str {
     match name {
         "p50" => "median (p50)",
         "p99" => "slowest 1% (p99)",

@@ -2,8 +2,8 @@
 
 use crate::model::state::{Chip, Fill};
 use crate::scene::{
-    Anchor, ColorRole, Dash, Hit, HitArea, Layer, MIN_TEXT_SIZE, Pen, Point, Target, Text, TextPlacer, abbreviate,
-    bold_factor, text_width,
+    Anchor, ColorRole, Dash, Font, Hit, HitArea, Layer, Pen, Point, Target, TextPlacer, abbreviate, bold_factor,
+    text_width,
 };
 use crate::sim::NodeId;
 
@@ -51,31 +51,6 @@ impl Rect {
     }
 }
 
-#[derive(Clone, Copy)]
-pub(super) struct Font {
-    pub size: f32,
-    pub weight: u16,
-    pub color: ColorRole,
-    pub halo: bool,
-}
-
-impl Font {
-    pub const NAME: Font = Font { size: MIN_TEXT_SIZE, weight: 400, color: ColorRole::Text, halo: false };
-    pub const TITLE: Font = Font { size: 13.0, weight: 600, ..Font::NAME };
-    pub const CHIP: Font = Font::NAME;
-    pub const NOTE: Font = Font { color: ColorRole::Muted, ..Font::NAME };
-    /// For text on top of lines.
-    pub const CAPTION: Font = Font { halo: true, ..Font::NOTE };
-
-    pub fn with_color(self, color: ColorRole) -> Font {
-        Font { color, ..self }
-    }
-
-    pub fn width(self, text: &str) -> f32 {
-        text_width(text, self.size * bold_factor(self.weight))
-    }
-}
-
 /// Shortens a text to a width without cutting a number, which would be read as another number. Large counts are
 /// rounded first, and a number that still has no room is left out.
 fn fit(text: &str, size: f32, max_width: f32) -> String {
@@ -112,7 +87,7 @@ fn round_counts(text: &str) -> String {
 }
 
 /// One panel's part of a layer. A text that would leave it, or overlap an earlier text, is left out.
-pub(super) struct PanelPainter<'a> {
+pub(in crate::views) struct PanelPainter<'a> {
     pub layer: &'a mut Layer,
     hits: &'a mut Vec<Hit>,
     placer: TextPlacer,
@@ -126,10 +101,8 @@ impl<'a> PanelPainter<'a> {
 
     /// Writes a text centered vertically on `at`, shortened to `max_width`. Returns whether it was written.
     pub fn text(&mut self, at: Point, anchor: Anchor, font: Font, max_width: f32, text: &str) -> bool {
-        let Font { size, weight, color, halo } = font;
-        let text = fit(text, size * bold_factor(weight), max_width + 0.01);
-        let at = Point::new(at.x, at.y + size * 0.34);
-        self.placer.place(self.layer, Text { at, text, size, weight, ink: color, alpha: 255, anchor, halo })
+        let text = fit(text, font.size * bold_factor(font.weight), max_width + 0.01);
+        self.placer.place(self.layer, font.anchor(anchor).text(Point::new(at.x, at.y + font.size * 0.34), text))
     }
 
     pub fn is_selected(&self, node: Option<NodeId>) -> bool {
@@ -163,7 +136,7 @@ impl<'a> PanelPainter<'a> {
     /// Writes a chip's text into its box, in the short form if the long one does not fit.
     pub fn chip_text(&mut self, area: Rect, chip: &Chip, prefer_short: bool) -> bool {
         let color = if chip.fill == Fill::Solid { ColorRole::Paper } else { ColorRole::Text };
-        let (font, max_width) = (Font::CHIP.with_color(color), area.width - 2.0);
+        let (font, max_width) = (Font::PLAIN.color(color), area.width - 2.0);
         let use_short = !chip.short_text.is_empty() && (prefer_short || font.width(&chip.text) > max_width);
         let text = if use_short { &chip.short_text } else { &chip.text };
         // A number that is cut short would be read as another number.

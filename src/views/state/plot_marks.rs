@@ -1,9 +1,9 @@
 //! What a lesson step points out on a plot: its numbered events, its reference lines and its peak.
 
 use crate::model::state::{Plot, PlotMarks};
-use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
+use crate::scene::{Anchor, ColorRole, Dash, Font, Pen, Point};
 
-use super::painter::{Font, PanelPainter, Rect};
+use super::painter::{PanelPainter, Rect};
 use super::temporal::PlotFrame;
 
 const FONT: Font = Font { weight: 600, color: ColorRole::Text, ..Font::CAPTION };

@@ -1,10 +1,10 @@
 //! The hash ring, with its legend at its side.
 
 use crate::model::state::{Chip, Fill, Hue, Ring, point_on_circle};
-use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
+use crate::scene::{Anchor, ColorRole, Dash, Font, Pen, Point};
 
 use super::header::{Entry, LINE_HEIGHT};
-use super::painter::{Font, PanelPainter, Rect, chip_style};
+use super::painter::{PanelPainter, Rect, chip_style};
 
 /// The radius of a token with its node's number.
 const TOKEN_RADIUS: f32 = 7.5;
@@ -45,7 +45,7 @@ pub(super) fn draw_ring(painter: &mut PanelPainter, ring: &Ring, legend: &[Chip]
     let circle = Circle { center, radius: diameter * 0.5 - TOKEN_RADIUS };
     let mut side = area.slice_x(left + diameter + SIDE_GAP, area.right());
     for (index, line) in ring.center.iter().enumerate() {
-        let font = if index == 0 { Font::NAME } else { Font::NOTE };
+        let font = if index == 0 { Font::PLAIN } else { Font::NOTE };
         if is_roomy {
             let y = center.y + (index as f32 - (ring.center.len() as f32 - 1.0) * 0.5) * 15.0;
             painter.text(Point::new(center.x, y), Anchor::Middle, font, 2.0 * circle.radius - 30.0, line);
@@ -59,13 +59,7 @@ pub(super) fn draw_ring(painter: &mut PanelPainter, ring: &Ring, legend: &[Chip]
     let key_radius = if is_roomy { 3.5 } else { 2.5 };
     for (turn, chip) in &ring.keys {
         painter.dot(circle.at(*turn, -TOKEN_RADIUS - 2.0 * key_radius), key_radius, chip);
-        painter.text(
-            circle.at(*turn, -27.0),
-            Anchor::Middle,
-            Font::CAPTION.with_color(ColorRole::Text),
-            50.0,
-            &chip.text,
-        );
+        painter.text(circle.at(*turn, -27.0), Anchor::Middle, Font::CAPTION.color(ColorRole::Text), 50.0, &chip.text);
     }
 }
 

@@ -1,10 +1,10 @@
 //! The widgets with a labeled row per item: grids and gauges.
 
 use crate::model::state::{Bar, Chip, Column, Grid, Hue, Label};
-use crate::scene::{Anchor, ColorRole, Dash, Pen, Point, draw_star};
+use crate::scene::{Anchor, ColorRole, Dash, Font, Pen, Point, draw_star};
 use crate::sim::CompactSort;
 
-use super::painter::{Font, PanelPainter, Rect};
+use super::painter::{PanelPainter, Rect};
 
 /// The lowest comfortable row, the lowest row with text, and the lowest row of cells without text.
 pub(super) const MIN_PITCH: f32 = 17.0;
@@ -50,7 +50,7 @@ pub(super) fn draw_row_labels(
         let at = Point::new(area.x, area.bottom() - pitch * 0.5);
         painter.text(at, Anchor::Start, Font::NOTE, area.width, &tr!("and {omitted} more"));
     }
-    let font = if pitch < MIN_PITCH { Font::CHIP } else { Font::NAME };
+    let font = Font::PLAIN;
     let name_width = |label: &Label| font.width(&label.text) + if label.star { STAR_WIDTH } else { 0.0 };
     let width = |index: &usize| match (name_width(labels[*index]), Font::NOTE.width(&labels[*index].note)) {
         (name, note) if pitch >= TWO_LINE_PITCH => name.max(note),
@@ -69,7 +69,7 @@ pub(super) fn draw_row_labels(
         let y = row.center().y;
         let stacked = pitch >= TWO_LINE_PITCH && !label.note.is_empty();
         let name_at = Point::new(row.x, if stacked { y - 6.0 } else { y });
-        let font = font.with_color(if label.down { ColorRole::Muted } else { ColorRole::Text });
+        let font = font.color(if label.down { ColorRole::Muted } else { ColorRole::Text });
         let star_width = if label.star { STAR_WIDTH } else { 0.0 };
         painter.add_hit_area(row.slice_x(row.x - 4.0, row.x + gutter + 2.0), label.node);
         if !painter.text(name_at, Anchor::Start, font, gutter - star_width, &label.text) {
@@ -83,13 +83,7 @@ pub(super) fn draw_row_labels(
             true => (Point::new(row.x, y + 6.5), gutter),
             false => (Point::new(row.x + end + 4.0, y), gutter - end - 4.0),
         };
-        painter.text(
-            at,
-            Anchor::Start,
-            Font::NOTE.with_color(ColorRole::text_for_hue(label.hue)),
-            max_width,
-            &label.note,
-        );
+        painter.text(at, Anchor::Start, Font::NOTE.color(ColorRole::text_for_hue(label.hue)), max_width, &label.note);
     }
     chosen.iter().map(|index| (*index, row_of(*index).slice_x(area.x + gutter + 6.0, area.right()))).collect()
 }
@@ -100,7 +94,7 @@ pub(super) fn header_height(grid: &Grid) -> f32 {
 
 fn chip_width(chip: &Chip, short: bool) -> f32 {
     let text = if short && !chip.short_text.is_empty() { &chip.short_text } else { &chip.text };
-    (Font::CHIP.width(text) + 9.0).max(19.0)
+    (Font::PLAIN.width(text) + 9.0).max(19.0)
 }
 
 /// Returns the box of a cell in a row, with a gap to its neighbors.
@@ -230,11 +224,11 @@ fn draw_chip_list(painter: &mut PanelPainter, chips: &[&Chip], omitted: usize, r
 pub(super) fn draw_bars(painter: &mut PanelPainter, bars: &[Bar], area: Rect) {
     let labels: Vec<&Label> = bars.iter().map(|bar| &bar.label).collect();
     let rows = draw_row_labels(painter, &labels, |index| bars[index].hue == Hue::Bad, DENSE_PITCH, area);
-    let widest = bars.iter().map(|bar| Font::CHIP.width(&bar.text)).fold(0.0, f32::max);
+    let widest = bars.iter().map(|bar| Font::PLAIN.width(&bar.text)).fold(0.0, f32::max);
     let has_queues = bars.iter().any(|bar| bar.queue.is_some());
     for (bar, row) in rows.into_iter().map(|(index, row)| (&bars[index], row)) {
         let text_width = ((widest / 16.0).ceil() * 16.0).min(row.width * 0.5);
-        let font = Font::CHIP.with_color(if bar.hue == Hue::Bad { ColorRole::WarnText } else { ColorRole::Text });
+        let font = Font::PLAIN.color(if bar.hue == Hue::Bad { ColorRole::WarnText } else { ColorRole::Text });
         painter.text(row.at((1.0, 0.5)), Anchor::End, font, text_width, &bar.text);
         let rest = row.slice_x(row.x, row.right() - text_width - 6.0);
         let split = rest.x + if has_queues { rest.width * 0.56 } else { 0.0 };

@@ -1,10 +1,10 @@
 //! The diagram, a widget in which position has a meaning.
 
 use crate::model::state::{Chip, Diagram, Fill, Marker, Shape};
-use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
+use crate::scene::{Anchor, ColorRole, Dash, Font, Pen, Point};
 use crate::sim::CompactSort;
 
-use super::painter::{Font, PanelPainter, Rect, chip_style};
+use super::painter::{PanelPainter, Rect, chip_style};
 
 const CHIP_HEIGHT: f32 = 18.0;
 const LOW_CHIP_HEIGHT: f32 = 14.0;
@@ -116,7 +116,7 @@ pub(super) fn draw_diagram(painter: &mut PanelPainter, diagram: &Diagram, area: 
 fn draw_chip(painter: &mut PanelPainter, chip: &Chip, bounds: &mut Rect, height: f32, area: Rect, first_chip: usize) {
     let center = bounds.center();
     let fitted = |text: &str, shift: f32| {
-        let width = (Font::CHIP.width(text) + 8.0).clamp(CHIP_HEIGHT, area.width.max(CHIP_HEIGHT));
+        let width = (Font::PLAIN.width(text) + 8.0).clamp(CHIP_HEIGHT, area.width.max(CHIP_HEIGHT));
         let x = (center.x + shift * width).min(area.right() - width * 0.5).max(area.x + width * 0.5);
         Rect::centered_at(Point::new(x, center.y), width, height)
     };
@@ -149,7 +149,7 @@ fn draw_callouts(painter: &mut PanelPainter, chips: &mut [(&Marker, &mut Rect)],
             let end = Point::new(edge, area.y + (row as f32 + 0.5) * pitch);
             painter.layer.line(bounds.center(), end, Pen::new(ColorRole::Line, 0.75));
             painter.dot(bounds.center(), 3.0, chip);
-            let width = (Font::CHIP.width(&chip.text) + 8.0).min(room);
+            let width = (Font::PLAIN.width(&chip.text) + 8.0).min(room);
             **bounds = Rect::centered_at(end.offset(outward, 0.0, width * 0.5), width, frame.chip_height);
             painter.chip(**bounds, chip, false);
             painter.reserve(**bounds);

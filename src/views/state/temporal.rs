@@ -1,16 +1,17 @@
 //! The widgets with a time axis: swimlanes, plots and the latency histogram.
 
 use crate::model::state::{Band, Hue, Lanes, Panel, Plot, Span, Widget, format_duration};
-use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
-use crate::sim::{Micros, SortedMap, Time, format_time};
-use crate::views::Axis;
+use crate::scene::{Anchor, ColorRole, Dash, Font, Pen, Point};
+use crate::sim::{Micros, SortedMap, Time};
+use crate::views::axis::format_tick;
+use crate::views::{Axis, Histogram};
 
 use super::header::has_crosses;
-use super::painter::{Font, PanelPainter, Rect};
+use super::painter::{PanelPainter, Rect};
 use super::rows::draw_row_labels;
 
-/// A narrower histogram has no room to say what its percentiles mean.
-const MIN_WIDTH_FOR_MEANINGS: f32 = 300.0;
+/// The shortest duration on a histogram's axis, in microseconds.
+const MIN_DURATION: u64 = 100;
 /// The height of the time axis.
 pub(super) const AXIS_HEIGHT: f32 = 16.0;
 const NARROW_AXIS_WIDTH: f32 = 260.0;
@@ -35,10 +36,8 @@ const MAX_BAND_LABELS: usize = 3;
 fn draw_time_axis(painter: &mut PanelPainter, from: Time, until: Time, area: Rect) -> Axis {
     let axis = Axis { left: area.x, right: area.right(), from, until, ranks: None };
     // These labels are short, so a narrow axis has room for twice as many as `ticks` assumes.
-    for tick in (Axis { right: axis.right + area.width.min(NARROW_AXIS_WIDTH), ..axis.clone() }).ticks() {
-        let x = axis.x(tick);
-        painter.layer.line(Point::new(x, area.y), Point::new(x, area.bottom()), Pen::new(ColorRole::Faint, 1.0));
-        let text = format!("{} s", format_time(tick).trim_end_matches('0').trim_end_matches('.'));
+    for (x, tick) in axis.draw_grid(painter.layer, (area.y, area.bottom()), area.width.min(NARROW_AXIS_WIDTH)) {
+        let text = format_tick(tick);
         let at = Point::new(x, area.bottom() + 9.0);
         let _ = [Anchor::Middle, Anchor::End]
             .into_iter()
@@ -82,7 +81,7 @@ pub(super) fn draw_lanes(painter: &mut PanelPainter, lanes: &Lanes, area: Rect) 
         let (faults, others): (Vec<&Span>, Vec<&Span>) = events.into_iter().rev().partition(|event| is_fault(event));
         for event in faults.into_iter().chain(others) {
             let at = Point::new(x(event.from), band.center().y);
-            let width = Font::CHIP.width(&event.chip.text) + 6.0;
+            let width = Font::PLAIN.width(&event.chip.text) + 6.0;
             let label =
                 Rect::centered_at(Point::new(at.x.min(row.right() - width * 0.5), at.y), width, band.height.min(15.0));
             if label.x >= row.x && painter.is_free(label) && painter.chip_text(label, &event.chip, false) {
@@ -197,7 +196,7 @@ fn shade_faults(painter: &mut PanelPainter, plot: &Plot, bands: &[Band], frame: 
         frame.slice_x(left, axis.x(band.to.min(plot.to)).max(left + 1.5))
     };
     bands.iter().for_each(|band| painter.rect(area_of(band), 0.0, Some(ColorRole::WarnFill), None));
-    let font = Font::CAPTION.with_color(ColorRole::WarnText);
+    let font = Font::CAPTION.color(ColorRole::WarnText);
     for band in &bands[bands.len().saturating_sub(MAX_BAND_LABELS)..] {
         let area = area_of(band);
         let y = top + LABEL_ROW_HEIGHT * 0.4;
@@ -214,48 +213,15 @@ fn shade_faults(painter: &mut PanelPainter, plot: &Plot, bands: &[Band], frame: 
 
 /// Draws sorted durations on a logarithmic axis, with their median and 99th percentile.
 pub(super) fn draw_histogram(painter: &mut PanelPainter, sorted: &[u64], area: Rect) {
-    const BINS_PER_DECADE: f32 = 10.0;
-    let Some((first, last)) = sorted.first().zip(sorted.last()) else {
-        painter.text(
-            area.center(),
-            Anchor::Middle,
-            Font::NOTE,
-            area.width,
-            "No request has completed in the last 10 s",
-        );
+    if sorted.is_empty() {
+        let text = "No request has completed in the last 10 s";
+        painter.text(area.center(), Anchor::Middle, Font::NOTE, area.width, text);
         return;
-    };
-    let log = |micros: u64| libm::log10f(micros.max(1) as f32);
-    let low = log(*first).floor().max(2.0);
-    let high = (log(*last).floor() + 1.0).max(low + 2.0);
+    }
+    let values = Vec::from_iter(sorted.iter().map(|micros| (MIN_DURATION.max(*micros), 1)));
+    let percentile = |percent| Widget::percentile(sorted, percent).unwrap_or_default().0;
+    let histogram = Histogram::new(&values, &[("p50", percentile(50)), ("p99", percentile(99))], 1.0);
     let frame = Rect { y: area.y + 14.0, height: area.height - 14.0 - AXIS_HEIGHT, ..area }.inset(18.0, 0.0);
-    let x = |decades: f32| frame.at((((decades - low) / (high - low)).max(0.0), 0.0)).x;
-    let mut bins = vec![0u32; ((high - low) * BINS_PER_DECADE) as usize];
-    for micros in sorted {
-        let index = ((log(*micros) - low) * BINS_PER_DECADE) as usize;
-        bins.get_mut(index).into_iter().for_each(|count| *count += 1);
-    }
-    let (tallest, width) = (bins.iter().copied().max().unwrap_or(1) as f32, frame.width / bins.len() as f32);
-    for (index, count) in bins.iter().enumerate().filter(|(_, count)| **count > 0) {
-        let height = (*count as f32 / tallest * frame.height).max(2.0);
-        let bar = Rect { x: frame.x + index as f32 * width, y: frame.bottom() - height, width: width - 1.0, height };
-        painter.rect(bar, 1.0, Some(ColorRole::Series(0)), None);
-    }
-    painter.layer.line(frame.at((0.0, 1.0)), frame.at((1.0, 1.0)), Pen::new(ColorRole::Line, 1.0));
-    for decade in low as u32..=high as u32 {
-        let at = Point::new(x(decade as f32), frame.bottom() + 9.0);
-        painter.text(at, Anchor::Middle, Font::NOTE, f32::MAX, &format_duration(Micros(10u64.saturating_pow(decade))));
-    }
-    for (name, percent, color, anchor) in
-        [("p99", 99, ColorRole::WarnText, Anchor::Start), ("p50", 50, ColorRole::Text, Anchor::End)]
-    {
-        let Some(value) = Widget::percentile(sorted, percent) else { continue };
-        let name = if frame.width > MIN_WIDTH_FOR_MEANINGS { super::header::spell_out(name) } else { name };
-        let (at, text) = (Point::new(x(log(value.0)), area.y + 5.0), tr!("{name} {}", format_duration(value)));
-        let pen = Pen::new(color, 1.25).dash(Dash::Dashed);
-        painter.layer.line(Point::new(at.x, frame.y - 2.0), Point::new(at.x, frame.bottom()), pen);
-        let anchors = [anchor, Anchor::Middle, Anchor::End];
-        let _ =
-            anchors.into_iter().any(|anchor| painter.text(at, anchor, Font::NOTE.with_color(color), f32::MAX, &text));
-    }
+    let format = |micros: f64| format_duration(Micros(micros.round() as u64));
+    histogram.draw(painter, frame, (histogram.tallest(), area.y + 5.0), &format);
 }

@@ -114,7 +114,7 @@ fn histogram_heights_match_the_counts() {
     }
     let mark =
         |item: &&Item| matches!(item, Item::Line { from, .. } if (from.x - plot.low.x - 2.0 * quarter).abs() < 0.1);
-    assert_eq!(list.over.items.iter().filter(mark).count(), 1, "the median lies between the second and third bins");
+    assert_eq!(list.live.items.iter().filter(mark).count(), 1, "the median lies between the second and third bins");
 }
 
 #[test]

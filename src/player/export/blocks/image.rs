@@ -2,9 +2,9 @@
 
 use qrcodegen::{QrCode, QrCodeEcc};
 
-use crate::player::export::sheet::{Font, Sheet};
+use crate::player::export::sheet::Sheet;
 use crate::scene::svg::{self, Escaped};
-use crate::scene::{ColorRole, DisplayList, Pen, Point, View};
+use crate::scene::{ColorRole, DisplayList, Font, Pen, Point, View};
 use crate::views::Rect;
 
 use super::{Block, CONTENT_WIDTH, Figure, Highlight, Link, MAX_HIGHLIGHTS, Report};

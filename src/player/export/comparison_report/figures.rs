@@ -2,8 +2,7 @@
 
 use crate::editor::mermaid::to_mermaid;
 use crate::player::export::blocks::{CONTENT_WIDTH, Figure, Report};
-use crate::player::export::paired_image::{NODE_HEIGHT, draw_canvas, draw_name};
-use crate::player::export::paired_plot::{SIDE_PENS, draw_plot, legend};
+use crate::player::export::paired_image::{NODE_HEIGHT, SIDE_PENS, draw_canvas, draw_chart, draw_name};
 use crate::player::export::sheet::Sheet;
 use crate::player::export::table::Table;
 use crate::player::parts::Viewport;
@@ -60,9 +59,9 @@ pub fn designs(sides: [&Timeline; 2]) -> [Figure; 2] {
 }
 
 pub fn chart(chart: &PairedChart, outcome: &Outcome) -> Figure {
-    let mut list = DisplayList::default();
-    draw_plot(chart, outcome, Rect::from_size(CHART_SIZE), &mut list.over);
-    let caption = format!("{} · {} · {}", translated(&chart.title), legend(chart, 0), legend(chart, 1));
+    let list = draw_chart(chart, outcome, CHART_SIZE);
+    let legend = |side: usize| format!("{}: {} {}", SIDE_LETTERS[side], chart.extreme_name(), chart.extreme(side));
+    let caption = format!("{} · {} · {}", translated(&chart.title), legend(0), legend(1));
     Figure { caption, size: CHART_SIZE, list, mermaid: xy_chart(chart, outcome.until), table: table_with_gaps(chart) }
 }
 

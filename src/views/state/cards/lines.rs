@@ -1,9 +1,9 @@
 //! The lines of a card: rows of chips, items and gauges.
 
 use crate::model::state::{Bar, CardLine, Chip, Fill, Hue};
-use crate::scene::{Anchor, ColorRole, Point};
+use crate::scene::{Anchor, ColorRole, Font, Point};
 use crate::sim::NodeId;
-use crate::views::state::painter::{Font, PanelPainter, Rect};
+use crate::views::state::painter::{PanelPainter, Rect};
 use crate::views::state::rows::{draw_queue, draw_track};
 
 use super::fit_text;
@@ -28,7 +28,7 @@ pub(super) fn draw(
 }
 
 pub(super) fn chip_font(chip: &Chip, font: Font) -> Font {
-    font.with_color(match (chip.fill, chip.hue) {
+    font.color(match (chip.fill, chip.hue) {
         (Fill::Solid, _) => ColorRole::Paper,
         (_, Hue::Bad) => ColorRole::WarnText,
         _ => ColorRole::Text,
@@ -99,7 +99,7 @@ fn draw_gauge(painter: &mut PanelPainter, row: Rect, font: Font, bar: &Bar) {
     let track = Rect { y: text_row.bottom() + 1.0, height: (row.height - text_row.height - 1.0).max(3.0), ..row };
     let value_width = font.width(&bar.text).min(row.width * if bar.label.text.is_empty() { 1.0 } else { 0.62 });
     let color = if bar.hue == Hue::Bad { ColorRole::WarnText } else { ColorRole::Text };
-    fit_text(painter, text_row.at((1.0, 0.5)), Anchor::End, font.with_color(color), value_width, &bar.text);
+    fit_text(painter, text_row.at((1.0, 0.5)), Anchor::End, font.color(color), value_width, &bar.text);
     if let Some(waiting) = bar.queue.as_ref().filter(|waiting| !waiting.is_empty() && bar.label.text.is_empty()) {
         draw_queue(painter, waiting, text_row.slice_x(row.x, row.right() - value_width - 4.0));
     }
@@ -107,7 +107,7 @@ fn draw_gauge(painter: &mut PanelPainter, row: Rect, font: Font, bar: &Bar) {
         painter,
         text_row.at((0.0, 0.5)),
         Anchor::Start,
-        font.with_color(ColorRole::Muted),
+        font.color(ColorRole::Muted),
         row.width - value_width - 2.0,
         &bar.label.text,
     );

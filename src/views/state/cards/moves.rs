@@ -1,9 +1,9 @@
 //! Chips that glide from one card to another, such as a key that gets a new owner.
 
 use crate::model::state::Chip;
-use crate::scene::{Anchor, ChipPlace, DisplayList};
+use crate::scene::{Anchor, ChipPlace, DisplayList, Font};
 use crate::sim::NodeId;
-use crate::views::state::painter::{Font, PanelPainter, Rect};
+use crate::views::state::painter::{PanelPainter, Rect};
 
 use super::fit_text;
 

@@ -1,8 +1,8 @@
 //! A card that is drawn as a phone with a conversation.
 
 use crate::model::state::{Bubble, CardLine, ChatScreen, Hue};
-use crate::scene::{Anchor, ColorRole, MIN_TEXT_SIZE, Pen, Point};
-use crate::views::state::painter::{Font, PanelPainter, Rect, chip_style};
+use crate::scene::{Anchor, ColorRole, Font, MIN_TEXT_SIZE, Pen, Point};
+use crate::views::state::painter::{PanelPainter, Rect, chip_style};
 
 use super::lines::chip_font;
 use super::{fit_text, take_row};
@@ -37,7 +37,7 @@ pub(super) fn draw(
 ) -> usize {
     let is_tall = area.height >= ROOMY_SIZE.1;
     let is_roomy = is_tall && area.width >= ROOMY_SIZE.0;
-    let font = Font { size: if is_roomy { 14.0 } else { MIN_TEXT_SIZE }, ..Font::NAME };
+    let font = Font { size: if is_roomy { 14.0 } else { MIN_TEXT_SIZE }, ..Font::PLAIN };
     let pitch = if is_roomy { 33.0 } else { 23.0 };
     let mut rest = area.inset(if is_roomy { 9.0 } else { 5.0 }, 4.0);
     if is_tall {
@@ -52,7 +52,7 @@ pub(super) fn draw(
     if !note.is_empty() {
         rest.height -= STATUS_HEIGHT;
         let at = Point::new(rest.center().x, rest.bottom() + STATUS_HEIGHT * 0.4);
-        painter.text(at, Anchor::Middle, Font::NOTE.with_color(color), rest.width, note);
+        painter.text(at, Anchor::Middle, Font::NOTE.color(color), rest.width, note);
     }
 
     let bubbles = visible_bubbles(lines, followed, rest.height, pitch);
@@ -64,7 +64,7 @@ pub(super) fn draw(
             let (at, anchor) = if bubble.own { ((1.0, 0.4), Anchor::End) } else { ((0.0, 0.4), Anchor::Start) };
             let is_notable = followed == Some(*index) || bubble.chip.hue == Hue::Bad;
             let color = if is_notable { ColorRole::WarnText } else { ColorRole::Muted };
-            painter.text(row.at(at), anchor, Font::NOTE.with_color(color), row.width, &bubble.status);
+            painter.text(row.at(at), anchor, Font::NOTE.color(color), row.width, &bubble.status);
         }
     }
     bubbles.len()
