@@ -8,7 +8,7 @@ use crate::player::Player;
 use crate::scene::Target;
 
 use super::canvas::Renderer;
-use super::components::{EmbedPage, EmbeddedPlay, EmbeddedStep, LanguageOffer, Page};
+use super::components::{EmbedPage, InteractiveEmbed, LanguageOffer, Page};
 use super::hooks::{LanguageProvider, WorkspaceProvider};
 use super::i18n::Language;
 use super::session::Session;
@@ -43,11 +43,10 @@ pub fn App(AppProps { session, is_embed, language, clicked, children }: &AppProp
 
 /// Returns the page that the settings ask for.
 pub fn app_page(player: &Player, settings: &Settings) -> Html {
+    let is_step = settings.lesson && player.is_guided();
     html! {
-        if settings.lesson && player.is_guided() {
-            <EmbeddedStep />
-        } else if settings.play && player.is_in_play() {
-            <EmbeddedPlay caption={settings.caption.clone()} />
+        if is_step || settings.play && player.is_in_play() {
+            <InteractiveEmbed {is_step} caption={settings.caption.clone()} />
         } else if settings.embed {
             <EmbedPage controls={settings.controls} caption={settings.caption.clone()} />
         } else {

@@ -63,35 +63,15 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
     }
 }
 
-/// One step of a guided lesson, for an article that asks its reader to predict.
-#[component]
-pub fn EmbeddedStep() -> Html {
-    let lang = use_language();
-    let document = use_session_handle().player().timeline().document().clone();
-    use_focus_recovery();
-    use_document_theme();
-
-    html! {
-        <figure class="page guided embedded-step">
-            <h1 class="unseen">{ lang.text(&document.title) }</h1>
-            <aside class="lesson" aria-label={lang.attr("Lesson")}><GuidedStep is_alone=true /></aside>
-            <Stage embed=true />
-            <Evidence />
-            <Timeline />
-            <OpenInApp />
-            <Overlays has_hint=true />
-        </figure>
-    }
-}
-
 #[derive(Properties, PartialEq)]
-pub struct EmbeddedPlayProps {
+pub struct InteractiveEmbedProps {
+    pub is_step: bool,
     pub caption: Option<String>,
 }
 
-/// Play, for an article whose readers kill and add nodes.
+/// One step of a guided lesson, or else Play, in the slots that they have in the app.
 #[component]
-pub fn EmbeddedPlay(EmbeddedPlayProps { caption }: &EmbeddedPlayProps) -> Html {
+pub fn InteractiveEmbed(InteractiveEmbedProps { is_step, caption }: &InteractiveEmbedProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let document = session.player().timeline().document().clone();
@@ -100,14 +80,21 @@ pub fn EmbeddedPlay(EmbeddedPlayProps { caption }: &EmbeddedPlayProps) -> Html {
     use_document_theme();
 
     html! {
-        <figure class="page embedded-play">
+        <figure class={if *is_step { "page guided embedded-step" } else { "page embedded-play" }}>
             <h1 class="unseen">{ lang.text(&document.title) }</h1>
+            if *is_step { <aside class="lesson" aria-label={lang.attr("Lesson")}><GuidedStep is_alone=true /></aside> }
             <Stage embed=true />
-            <Health />
-            <Answer />
-            <Timeline {on_start_over}><OpenInApp /></Timeline>
-            if let Some(caption) = caption { <figcaption>{ caption }</figcaption> }
-            <Overlays />
+            if *is_step {
+                <Evidence />
+                <Timeline />
+                <OpenInApp />
+            } else {
+                <Health />
+                <Answer />
+                <Timeline {on_start_over}><OpenInApp /></Timeline>
+                if let Some(caption) = caption { <figcaption>{ caption }</figcaption> }
+            }
+            <Overlays has_hint={*is_step} />
         </figure>
     }
 }

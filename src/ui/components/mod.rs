@@ -24,6 +24,6 @@ mod timeline;
 mod verdict;
 mod widgets;
 
-pub use embed_page::{EmbedPage, EmbeddedPlay, EmbeddedStep};
+pub use embed_page::{EmbedPage, InteractiveEmbed};
 pub use language_offer::LanguageOffer;
 pub use page::Page;
