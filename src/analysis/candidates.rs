@@ -171,15 +171,19 @@ fn troubles(evidence: &Evidence) -> (Vec<(u32, Reason)>, Vec<u32>) {
         let total: f64 = fates.iter().map(|(_, amount)| amount).sum();
         let places = ranked(&fates, &|fate| Some((evidence.world.group_index(fate.place)?, fate.reason, fate.awaited)));
         for ((group, reason, awaited), _) in places.into_iter().filter(|(_, amount)| *amount >= MIN_SHARE * total) {
-            let is_first = troubles.iter().all(|(own, _)| *own != group);
-            origins.extend((is_first && awaited.is_none()).then_some(group));
+            if awaited.is_none() && troubles.iter().all(|(own, _)| *own != group) {
+                origins.push(group);
+            }
             troubles.push((group, reason));
             troubles.extend(awaited.map(|callee| (callee, Reason::Service)));
         }
         // A caller that ran out of threads or connections may have too few, and a full queue too few workers.
         for ((guard, caller), _) in ranked(&fates, &|fate| fate.guard) {
-            let workers = evidence.world.templates()[caller as usize].calls.iter().filter(|_| guard == Guard::Backlog);
-            troubles.extend(workers.map(|(group, _)| *group).chain([caller]).map(|group| (group, Reason::Queue)));
+            if guard == Guard::Backlog {
+                let workers = &evidence.world.templates()[caller as usize].calls;
+                troubles.extend(workers.iter().map(|(group, _)| (*group, Reason::Queue)));
+            }
+            troubles.push((caller, Reason::Queue));
         }
     }
     (troubles, origins)

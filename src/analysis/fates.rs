@@ -111,11 +111,14 @@ impl Fates {
         Fates(self.0.iter().filter(|own| span.contains(&own.window)).cloned().collect())
     }
 
-    /// Leaves out the requests that had already ended in an earlier moment of the run.
+    /// Leaves out the requests that had already ended in an earlier moment of the run, or have waited for an outage since.
     pub(super) fn since(mut self, earlier: &Fates) -> Fates {
         for old in &earlier.0 {
             let Counts { mut failed, mut late, .. } = old.counts;
             for own in self.0.iter_mut().filter(|own| own.fate == old.fate) {
+                if old.counts.waiting > 0 && old.fate.reason.is_outage() && own.example.started == old.example.started {
+                    own.counts.waiting = own.counts.waiting.saturating_sub(old.counts.waiting);
+                }
                 for (count, rest) in [(&mut own.counts.failed, &mut failed), (&mut own.counts.late, &mut late)] {
                     let taken = (*count).min(*rest);
                     *count -= taken;

@@ -49,6 +49,8 @@ pub(crate) struct Explanation {
 pub(crate) struct Incident {
     pub harm: Harm,
     pub cause: Cause,
+    /// Whether most of the harm disappears without any one of several needed triggers.
+    pub needs_all: bool,
     pub from: Time,
     /// `None` if it lasts to the end of the run.
     pub until: Option<Time>,
@@ -66,6 +68,7 @@ pub(crate) struct Incident {
     pub lost_writes: f64,
     /// The deliveries of jobs that failed in that interval.
     pub failed_jobs: f64,
+    pub place_of_failed_jobs: Option<Place>,
     /// Of the requests that started in that interval.
     pub fates: Vec<FateRow>,
     pub place: Option<Place>,
@@ -294,6 +297,13 @@ impl Inquiry {
         } else {
             Cause::Load
         };
+        let mut needs_all = false;
+        if let Cause::Needed(needed) = &cause {
+            needs_all = needed.len() > 1;
+            for index in needed {
+                needs_all &= self.share_removed(harm, [0, 1 << index], 0)? >= 1.0 - MIN_SHARE;
+            }
+        }
         let actual = self.profile(0, 0)?;
         let normal = self.profile(self.all(), 0)?;
         let (main, reference) = match &cause {
@@ -343,7 +353,9 @@ impl Inquiry {
             failed_jobs: Harm::FailedJobs.series(actual)[span.clone()].iter().sum(),
             fates: actual.fates.within(&span).rows(world),
             place: evidence.locate(harm),
+            place_of_failed_jobs: evidence.locate(Harm::FailedJobs),
             cause,
+            needs_all,
         })
     }
 }

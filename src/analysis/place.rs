@@ -1,7 +1,7 @@
 //! The group that has most of an incident's harm, by the fates of the harmed work, and what was measured there.
 
 use crate::model::{CallRole, Fate, Guard, Reason, World};
-use crate::sim::{CompactSort, NodeId};
+use crate::sim::{CompactSort, NodeId, Value};
 
 use super::extent::Harm;
 use super::profile::{Gauge, Profile, Span, Subject};
@@ -25,6 +25,8 @@ pub(crate) struct Place {
     pub peer: Option<String>,
     /// How many times as long its work took, if it was slower.
     pub slowdown: Option<f64>,
+    /// Whether no fault slowed it, and its settings make concurrent requests slow each other.
+    pub is_contended: bool,
     /// The threads of those replicas, if they ran out.
     pub full_threads: Option<f64>,
     /// The most requests or jobs that waited for them at once.
@@ -237,14 +239,20 @@ impl Evidence<'_> {
                 && self.is_full(Subject::Group(*caller), &self.span)
                 && sum(Gauge::Busy) > 2.0 * sum(Gauge::Serving)
         };
+        let subject = if is_everywhere { Subject::Group(group) } else { Subject::Node(replicas[0]) };
+        let has_setting =
+            |name: &&str| matches!(self.world.preset(group, name), Some(Value::Number(value)) if value > 0.0);
+        let is_slowed = self.actual.ratio(subject, Gauge::Slowness, Gauge::Running, &self.during()) >= SLOWER;
+        let slowdown = self.slowdown(subject, group);
+        let named = if is_everywhere { &[] } else { &replicas[..] };
         Place {
             component: self.name(group),
             role: self.role(group),
-            replicas: replicas.iter().filter(|_| !is_everywhere).map(|id| self.world.name(*id).to_owned()).collect(),
+            replicas: named.iter().map(|id| self.world.name(*id).to_owned()).collect(),
             reason,
             peer: ranked(fates, &|fate| fate.peer).first().map(|(peer, _)| self.name(*peer)),
-            slowdown: self
-                .slowdown(if is_everywhere { Subject::Group(group) } else { Subject::Node(replicas[0]) }, group),
+            slowdown,
+            is_contended: slowdown.is_some() && !is_slowed && ["contention", "coherency"].iter().any(has_setting),
             full_threads: is_full.then_some(peak_threads),
             peak_queue,
             rejected: total(Gauge::Rejected, &self.span),

@@ -8,7 +8,7 @@ use crate::model::state::probe;
 use crate::model::{CallRole, Fate, Message, Node, Reason, Record, RecordKind, World};
 use crate::scenario::{Run, Sink};
 use crate::sim::{DropReason, NodeId, SortedMap, Status, Time};
-use crate::trace::ledger::Grid;
+use crate::trace::ledger::{Blame, Grid};
 
 use super::account::type_names;
 use super::episodes::Episode;
@@ -258,7 +258,8 @@ impl Profile {
             let is_worker = CallRole::of(template.kind) == CallRole::Worker;
             for (harm, applies) in [(Harm::OptionalCalls, has_optional_calls), (Harm::FailedJobs, is_worker)] {
                 let mut members = world.members(group as usize).iter().filter_map(|id| world.node(*id));
-                if applies && let Some(fate) = members.find_map(|node| blame.of_calls(world, node, since)) {
+                let explain = if harm == Harm::FailedJobs { Blame::of_failed_jobs } else { Blame::of_calls };
+                if applies && let Some(fate) = members.find_map(|node| explain(blame, world, node, since)) {
                     self.obstacles.push(Obstacle { window, harm, fate, amount: 1.0 });
                 }
             }

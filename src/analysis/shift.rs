@@ -100,6 +100,11 @@ pub(super) fn is_beyond_chance(a: f64, b: f64) -> bool {
     (a - b).abs() > STANDARD_ERRORS * (a + b).sqrt()
 }
 
+/// Returns whether a count is above another by more than chance.
+pub(super) fn exceeds(count: f64, other: f64) -> bool {
+    count > other && is_beyond_chance(count, other)
+}
+
 /// Returns whether the ratio of two mean times, of so many samples each, is above 1 by more than chance. The times are
 /// assumed to vary like exponential ones.
 pub(super) fn is_ratio_beyond_chance(ratio: f64, [a, b]: [f64; 2]) -> bool {

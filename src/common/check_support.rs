@@ -51,7 +51,7 @@ pub(crate) fn is_reliable(link: &Link) -> bool {
 pub(crate) fn has_fault(world: &World) -> bool {
     world
         .nodes()
-        .any(|(_, node)| !is_working(node) || node.slow > 1000 || node.links.iter().any(|link| link.cut || link.held))
+        .any(|(_, node)| !is_working(node) || node.is_slowed() || node.links.iter().any(|link| link.cut || link.held))
 }
 
 /// Like [`is_disruption`], but also counts parameter changes, lost or delayed messages, and failed writes.

@@ -58,7 +58,10 @@ pub(crate) fn of_arrow(arrow: &Suspect) -> Vec<Fix> {
 
 pub(crate) fn more_zones(group: &Suspect) -> Option<Fix> {
     let name = &group.name;
-    let zones = group.wider_zones.as_ref().filter(|_| group.reasons.iter().any(|reason| reason.is_outage()))?;
+    if !group.reasons.iter().any(|reason| reason.is_outage()) {
+        return None;
+    }
+    let zones = group.wider_zones.as_ref()?;
     let why = tr!("{name} had no replica outside the zones that were lost.");
     let fix = Fix::new("more-zones", tr!("Replicas of {name} in more zones"), why).text("zones", zones);
     Some(if group.count == 1 { fix.number("count", 2.0) } else { fix })

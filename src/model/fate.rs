@@ -22,6 +22,8 @@ pub(crate) enum Reason {
     RateLimited,
     /// It had no primary or no ready backend.
     NoServer,
+    /// It could not reach the majority that a primary needs.
+    NoMajority,
     /// Its connection pool or its bulkhead was full, although its callee was well.
     NoSlot,
     /// It refused connections to its callers' pools.
@@ -36,6 +38,8 @@ pub(crate) enum Reason {
     Refused(&'static str),
     /// A log has fewer partitions than a group has workers.
     Partitions,
+    /// Some of its jobs fail on every delivery.
+    Poison,
     /// Its replicas were behind, so reads were stale or writes were lost.
     Lag,
     /// Too many requests were open to follow this one. The place is its client.

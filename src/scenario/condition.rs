@@ -391,7 +391,7 @@ pub(super) fn is_in_state(node: &crate::model::Node, state: &str) -> bool {
         "crashed" => node.status == Status::Crashed,
         "paused" => node.status == Status::Paused,
         "starting" => node.status == Status::Starting,
-        "slow" => node.slow > 1000,
+        "slow" => node.is_slowed(),
         "disk-full" => node.disk.full,
         "unsynced" => node.disk.forgets,
         "lying" => node.lies.is_some(),

@@ -22,7 +22,7 @@ use super::output::theme::ColorRole;
 use super::view::View;
 
 use bodies::draw_body;
-pub(super) use bodies::{MIN_SLOWDOWN, badge_text, is_degraded};
+pub(super) use bodies::{badge_text, is_degraded};
 pub(super) use frames::{TITLE_HEIGHT, frame_margin};
 pub(super) use links::{DrawnLink, median_delay};
 use links::{collect_links, draw_link, draw_successor_arrows, is_unreliable, label_delays};

@@ -418,6 +418,10 @@ impl<P: Payload> Node<P> {
     pub(crate) fn has_booted(&self) -> bool {
         self.counters().boots > 0
     }
+    /// Returns whether a fault makes it slower than usual.
+    pub(crate) fn is_slowed(&self) -> bool {
+        self.slow > 1_000
+    }
     pub(crate) fn counters(&self) -> super::actor::Counters {
         self.actor.counters()
     }

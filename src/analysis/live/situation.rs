@@ -5,6 +5,7 @@ use std::rc::Rc;
 use crate::analysis::fates::FateRow;
 use crate::analysis::harm::Symptom;
 use crate::analysis::norm::norm;
+use crate::analysis::shift::exceeds;
 use crate::model::state::{Indicator, Scope, Signal, is_working, why_idle};
 use crate::model::{Node, Reason, Record, RecordKind};
 use crate::scenario::{Run, SimAction};
@@ -21,8 +22,6 @@ use super::reading::Reading;
 const MIN_UNITS: u64 = 2;
 /// A pause is a stop once the healthy system would have answered this many requests in it.
 const MIN_MISSED: f64 = 5.0;
-/// So many harmed requests beyond the budget can be chance, unless a fault stopped them.
-const CHANCE: f64 = 3.0;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum State {
@@ -59,7 +58,7 @@ pub(crate) enum Fact {
     /// The latest milestone of a kind that the healthy system does not have.
     Milestone(Box<Record>),
     /// A node has received so many messages since the latest action.
-    Serves(NodeId, u64),
+    Received(NodeId, u64),
     /// It has received none, for this reason.
     Idle(String),
     /// So many requests have been answered after a retry.
@@ -120,12 +119,13 @@ struct Moments<'a> {
     start: &'a Reading,
     gesture: &'a Reading,
     now: Reading,
-    /// The time of the latest action, and the least time in which it can have shown its effect.
+    /// The time of the latest action.
     acted: Time,
     /// Whether every action of the incident has taken a node out or brought it back.
     has_only_outages: bool,
     out: Vec<NodeId>,
-    patience: Micros,
+    /// The least time in which an action can have shown its effect.
+    settling_time: Micros,
 }
 
 impl Situation {
@@ -144,19 +144,20 @@ impl Situation {
                     || is_repair(&timed.act)
             }),
             out: out_nodes(timeline),
-            patience: instruments.units(MIN_UNITS),
+            settling_time: instruments.units(MIN_UNITS),
         };
         let fates = moments.now.fates.clone().since(&start.fates);
         let started = moments.now.sum(|class| class.started) - start.sum(|class| class.started);
         let budget = moments.now.classes.iter().map(|class| norm(run).of(class).failure_budget).fold(0.0, f64::max);
         let is_harmed = fates.count(Reason::is_outage).total() > 0
-            || fates.count(|_| true).total() as f64 > budget * started as f64 + CHANCE;
+            || exceeds(fates.count(|_| true).total() as f64, budget * started as f64);
         let harms = moments.harms();
         let state = moments.state(&harms, is_harmed);
         let mut fates = fates.rows(&run.world);
         // While the harm goes on, its present reason comes first.
-        let latest = moments.now.fates.clone().since(&gesture.fates).rows(&run.world);
-        if let Some(latest) = latest.first().filter(|_| matches!(state, State::Degraded | State::Stopped)) {
+        if matches!(state, State::Degraded | State::Stopped)
+            && let Some(latest) = moments.now.fates.clone().since(&gesture.fates).rows(&run.world).first()
+        {
             fates.compact_sort_by_key(|row| row.component != latest.component || row.reason != latest.reason);
         }
         let is_overloaded = state != State::Recovered
@@ -217,14 +218,14 @@ impl Moments<'_> {
     /// Returns whether each kind of work that the healthy system does has been done since the latest action.
     fn has_shown_work(&self) -> bool {
         let now = &self.now;
-        if now.at < self.acted + self.patience {
+        if now.at < self.acted + self.settling_time {
             return false;
         }
         if !now.classes.is_empty() {
             return now.latest(|class| class.newest_answered) > self.acted;
         }
         let grid = self.run.ledger.recent().grid;
-        let windows = grid.count_until(now.at) - grid.count_until(self.acted + Micros(self.patience.0 / 2));
+        let windows = grid.count_until(now.at) - grid.count_until(self.acted + Micros(self.settling_time.0 / 2));
         self.run.indicators.series.iter().zip(&norm(self.run).floors).all(|((meter, levels), floor)| {
             let is_work =
                 matches!(meter.indicator.signal, Signal::Progress(_) | Signal::Counter(_)) && floor.silence.is_some();
@@ -240,7 +241,7 @@ impl Moments<'_> {
         // A request that is not late yet may still be answered, unless an outage has stopped it.
         let open = now.sum(|class| class.started - class.answered - class.failed);
         let are_all_stopped = now.fates.count(Reason::is_outage).waiting == open;
-        let is_long = pause >= self.patience && (are_all_stopped || pause >= norm(self.run).other.limit);
+        let is_long = pause >= self.settling_time && (are_all_stopped || pause >= norm(self.run).other.limit);
         (has_tried && is_long && Time(pause.0).seconds() * norm(self.run).demand >= MIN_MISSED).then_some(pause)
     }
 
@@ -263,7 +264,9 @@ impl Moments<'_> {
                 facts.push(Fact::Errors(meter.indicator, level.count));
             }
             let abnormal = level.count as f64 - level.sum;
-            if let Some(problem) = meter.problem.filter(|_| abnormal > 0.0) {
+            if abnormal > 0.0
+                && let Some(problem) = meter.problem
+            {
                 facts.push(Fact::Problem(problem, Micros(run.ledger.recent().grid.start_of(abnormal as usize).0)));
             }
         }
@@ -292,36 +295,27 @@ impl Moments<'_> {
     fn events(&self, subject: Option<NodeId>, is_overloaded: bool) -> Vec<Fact> {
         let Moments { run, start, gesture, now, .. } = self;
         let added = |read: fn(&Class) -> u64, earlier: &Reading| now.sum(read) - earlier.sum(read);
-        let has_had_time = now.at >= self.acted + self.patience;
+        let has_had_time = now.at >= self.acted + self.settling_time;
         let answered = added(|class| class.answered, gesture);
         let started = added(|class| class.started, gesture);
         let mut facts = Vec::new();
-        if is_overloaded && has_had_time && started as f64 > 1.1 * answered as f64 + CHANCE {
+        if is_overloaded && has_had_time && exceeds(started as f64, answered as f64) {
             let seconds = now.at.seconds() - gesture.at.seconds();
             facts.push(Fact::Demand { started: started as f64 / seconds, answered: answered as f64 / seconds });
         }
         facts.extend(self.milestone().map(|record| Fact::Milestone(Box::new(record.clone()))));
-        if let Some(node) =
-            subject.and_then(|id| run.world.node(id)).filter(|node| is_working(node) && node.slow <= 1000)
-        {
-            let served = self.received(node.id);
-            if served > 0 {
-                facts.push(Fact::Serves(node.id, served));
-            } else if has_had_time {
-                facts
-                    .extend(why_idle(&Scope::new(&run.world, &run.history, [&[], &[]], None), node.id).map(Fact::Idle));
-            }
+        if let Some(node) = subject.and_then(|id| run.world.node(id)).filter(|node| is_working(node)) {
+            facts.extend(self.work_of(node, has_had_time));
         }
         if let rescued @ 1.. = added(|class| class.rescued, start) {
             facts.push(Fact::Rescued(rescued));
         }
-        let out = self.out.iter().filter_map(|id| Some(self.outage(*id, run.world.node(*id)?)));
-        // It would read as the reason for a harm that another action has done.
-        let is_clear = self.has_only_outages || now.is_healthy();
-        if let Some(outage) = out.max_by_key(|own| own.lost + own.held).filter(|_| is_clear) {
+        if let Some(outage) = self.main_outage(subject) {
             if now.classes.iter().any(|class| Some(class.group) == run.world.group_index(outage.node)) {
                 let is_silent = run.world.node(outage.node).is_some_and(|node| node.status != Status::Up);
-                facts.extend((is_silent && !now.has_no_clients).then_some(Fact::NoClient(outage.node)));
+                if is_silent && !now.has_no_clients {
+                    facts.push(Fact::NoClient(outage.node));
+                }
             } else if has_had_time {
                 facts.push(Fact::Outage(outage));
             }
@@ -337,6 +331,30 @@ impl Moments<'_> {
             facts.push(Fact::Answered(answered));
         }
         facts
+    }
+
+    /// Says how much work a running node has had since the latest action, or why it has had none.
+    fn work_of(&self, node: &Node, has_had_time: bool) -> Option<Fact> {
+        let (world, received) = (&self.run.world, self.received(node.id));
+        // The load of a slowed node explains only why it has done no harm.
+        if node.is_slowed() && !self.now.is_healthy() || received == 0 && !has_had_time {
+            return None;
+        }
+        if received > 0 || node.is_slowed() {
+            return Some(Fact::Received(node.id, received));
+        }
+        why_idle(&Scope::new(world, &self.run.history, [&[], &[]], None), node.id).map(Fact::Idle)
+    }
+
+    /// Returns the outage that the user has just caused if the system is well, and otherwise the one with the most losses.
+    fn main_outage(&self, subject: Option<NodeId>) -> Option<Outage> {
+        let is_healthy = self.now.is_healthy();
+        // It would read as the reason for a harm that another action has done.
+        if !is_healthy && !self.has_only_outages {
+            return None;
+        }
+        let out = self.out.iter().filter_map(|id| Some(self.outage(*id, self.run.world.node(*id)?)));
+        out.max_by_key(|own| (is_healthy && Some(own.node) == subject, own.lost + own.held))
     }
 
     fn received(&self, id: NodeId) -> u64 {

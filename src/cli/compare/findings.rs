@@ -133,6 +133,8 @@ fn reason_name(reason: Reason) -> &'static str {
         Reason::Errors => "errors",
         Reason::RateLimited => "rate-limited",
         Reason::NoServer => "no-server",
+        Reason::NoMajority => "no-majority",
+        Reason::Poison => "poison",
         Reason::NoSlot => "no-free-slot",
         Reason::ConnectionLimit => "connection-limit",
         Reason::Replication => "replication",

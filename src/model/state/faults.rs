@@ -40,7 +40,7 @@ impl Kind {
         match self {
             Kind::Down => node.status == Status::Crashed,
             Kind::Paused => node.status == Status::Paused,
-            Kind::Slow => node.slow > 1_000,
+            Kind::Slow => node.is_slowed(),
             Kind::Faulty => node.lies.is_some(),
             Kind::Setting => has_raised_fault_setting(node, world),
             Kind::LinkCut => node.links.iter().any(|link| link.cut),

@@ -103,7 +103,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
     let now = world.now();
     let faults = gray_failures(world, node);
     let state = match node.status {
-        Status::Up if node.slow > 1000 => tr!("slow ×{}", PlainNumber(f64::from(node.slow) / 1000.0)),
+        Status::Up if node.is_slowed() => tr!("slow ×{}", PlainNumber(f64::from(node.slow) / 1000.0)),
         Status::Up if appearance.ready && faults.is_empty() => "up".to_owned(),
         Status::Up if appearance.ready => "up, degraded".to_owned(),
         Status::Up => "up, not ready".to_owned(),
@@ -148,7 +148,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
         title: node.name.to_string(),
         kind: info.title.to_owned(),
         family: Some(info.family),
-        well: node.status == Status::Up && appearance.ready && node.slow <= 1000 && is_fault_free,
+        well: node.status == Status::Up && appearance.ready && !node.is_slowed() && is_fault_free,
         state,
         lines,
         wired: node.links.iter().take(MAX_LISTED_LINKS).map(|link| link_item(world, id, link)).collect(),

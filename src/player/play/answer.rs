@@ -193,7 +193,7 @@ pub(super) fn explain(situation: &Situation, note: Option<String>, timeline: &Ti
     let has_fates = situation.is_harmed && !situation.fates.is_empty();
     // These would only repeat the fates, or distract from them.
     let is_repeat = |fact: &&Fact| match fact {
-        Fact::Serves(..) | Fact::Rescued(_) | Fact::NoClient(_) => false,
+        Fact::Received(..) | Fact::Rescued(_) | Fact::NoClient(_) => false,
         Fact::Outage(outage) if outage.lost + outage.held == 0 => situation.has_broken(),
         _ => has_fates,
     };
@@ -201,16 +201,16 @@ pub(super) fn explain(situation: &Situation, note: Option<String>, timeline: &Ti
     // A second harm says less than the messages whose loss led to the first.
     let (losses, others): (Vec<&Fact>, Vec<&Fact>) =
         counts.partition(|fact| matches!(fact, Fact::Outage(_)) && !situation.harms.is_empty());
-    sentences.extend(losses.into_iter().map(describe).chain(harms).chain(note).chain(others.into_iter().map(describe)));
+    sentences.extend(losses.into_iter().map(describe).chain(note).chain(harms).chain(others.into_iter().map(describe)));
     sentences.truncate(MAX_REASONS);
-    sentences.extend(margin(&timeline.run().world));
+    sentences.extend(margin(&timeline.run().world, situation.subject));
     sentences
 }
 
-/// Says how many more nodes can fail in the first group that has lost some and needs a quorum.
-fn margin(world: &World) -> Option<String> {
-    let mut out = world.nodes().filter(|(_, node)| !is_working(node));
-    out.find_map(|(_, node)| (health_of(node.kind).margin)(&Census::new(world, node)))
+/// Says how many more nodes can fail in a group that has lost some and needs a quorum. That of `subject` comes first.
+fn margin(world: &World, subject: Option<NodeId>) -> Option<String> {
+    let nodes = subject.and_then(|id| world.node(id)).into_iter().chain(world.nodes().map(|(_, node)| node));
+    nodes.filter(|node| !is_working(node)).find_map(|node| (health_of(node.kind).margin)(&Census::new(world, node)))
 }
 
 pub(super) fn sentence(clause: &str) -> String {
@@ -258,7 +258,8 @@ fn describe_fact(fact: &Fact, situation: &Situation, timeline: &Timeline) -> Str
         Fact::Milestone(ref record) => {
             tr!("At {} s, {}.", crate::sim::fixed(record.at.seconds(), 1), describe_record(record, world))
         }
-        Fact::Serves(id, count) => tr!("{} has since received {}.", world.name(id), messages(count)),
+        Fact::Received(id, 0) => sentence(&tr!("no work was sent to {name}", name = world.name(id))),
+        Fact::Received(id, count) => tr!("{} has since received {}.", world.name(id), messages(count)),
         Fact::Idle(ref reason) => reason.clone(),
         Fact::Rescued(count) => tr!("{} succeeded on a later attempt.", counted(count, noun)),
         Fact::Outage(ref outage) => describe_outage(outage, situation, world),

@@ -120,7 +120,10 @@ fn other_effects(incident: &Incident) -> Vec<String> {
     }
     if incident.also_fails_jobs() {
         let jobs = tr!("{figure} deliveries of jobs failed", figure = whole(incident.failed_jobs));
-        sentences.push(tr!("In that time, {}.", jobs));
+        sentences.push(match &incident.place_of_failed_jobs {
+            Some(place) => tr!("In that time, {}.", tr!("{jobs}, because {}", clause(place))),
+            None => tr!("In that time, {}.", jobs),
+        });
     }
     if !incident.harm.delays_recovery() {
         sentences.push(tr!("The time to recover does not count this harm."));
@@ -162,6 +165,12 @@ fn cause(incident: &Incident, explanation: &Explanation, document: &Document) ->
     };
     let without = figure(incident.harm, incident.amount_without, &incident.requests_without);
     match &incident.cause {
+        Cause::Needed(needed) if incident.needs_all => {
+            let [first, rest] = [&needed[..1], &needed[1..]].map(named);
+            vec![tr!(
+                "The cause was {first} together with {rest}: the harm needs each. Without the first, that figure is {without}."
+            )]
+        }
         Cause::Needed(needed) => {
             let mut sentences =
                 vec![tr!("The cause was {}: without it, that figure is {without}.", named(&needed[..1]))];
@@ -184,11 +193,14 @@ fn cause(incident: &Incident, explanation: &Explanation, document: &Document) ->
     }
 }
 
+fn clause(place: &Place) -> String {
+    describe_reason(place.reason, &place.component, &place.replicas, place.peer.as_deref())
+}
+
 fn place(place: &Place) -> Vec<String> {
-    let component = &place.component;
-    let name = if place.replicas.is_empty() { component.clone() } else { list(&place.replicas) };
+    let name = if place.replicas.is_empty() { place.component.clone() } else { list(&place.replicas) };
     let is_plural = place.replicas.len() > 1;
-    let clause = describe_reason(place.reason, component, &place.replicas, place.peer.as_deref());
+    let clause = clause(place);
     let mut sentences = vec![match (place.reason, &place.peer) {
         (Reason::Down, Some(caller)) if is_plural => {
             tr!("Calls from {caller} to {name} failed, because they were down.")
@@ -199,6 +211,9 @@ fn place(place: &Place) -> Vec<String> {
         }
         _ => overload(&name, place).unwrap_or_else(|| tr!("Most of the harm came about because {clause}.")),
     }];
+    if place.is_contended {
+        sentences.push(tr!("Its requests slow each other down, so more of them at once made it slower."));
+    }
     match &place.awaited {
         Some((callee, Some(factor))) => sentences.push(tr!(
             "Its threads mostly waited for calls to {callee}, and were held {} times as long as usual.",

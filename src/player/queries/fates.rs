@@ -27,6 +27,8 @@ pub fn describe_reason(reason: Reason, component: &str, replicas: &[String], pee
         Reason::Errors => tr!("{place} failed requests after accepting them"),
         Reason::RateLimited => tr!("{place} rejected the requests above a rate limit"),
         Reason::NoServer => tr!("{place} had no primary or no ready server"),
+        Reason::NoMajority => tr!("{place} could not reach the majority that a primary needs"),
+        Reason::Poison => tr!("{place} received poison messages, which fail on every delivery"),
         Reason::NoSlot => tr!("{place} ran out of pooled connections or bulkhead slots"),
         Reason::ConnectionLimit => tr!("{place} had no connection left for the pools"),
         Reason::Replication => tr!("{place} held writes for a synchronous replica"),

@@ -16,8 +16,6 @@ const MIN_TWO_LINE_HALF_WIDTH: f32 = 16.0;
 const MIN_SHAPE_SCALE: f32 = 0.28;
 /// The smallest font size of a badge's value outside a lesson, where nodes can be many and small.
 const MIN_VALUE_SIZE: f32 = 8.0;
-/// A node is drawn as slow from this slowdown on, in thousandths.
-pub(in crate::scene) const MIN_SLOWDOWN: u32 = 1001;
 
 /// Returns the font size of the value that is written inside a node, if there is one and room for it.
 pub(super) fn value_size(scene: &Scene, sprite: &Sprite, badge: &Badge) -> Option<f32> {
@@ -44,7 +42,7 @@ pub(in crate::scene) fn badge_text(scene: &Scene, sprite: &Sprite, badge: &Badge
 
 /// Returns whether a node is slow or has a gray failure.
 pub(in crate::scene) fn is_degraded(node: &Node) -> bool {
-    node.slow >= MIN_SLOWDOWN || node.lies.is_some()
+    node.is_slowed() || node.lies.is_some()
 }
 
 /// Draws a node's body. Its status is shown by a pattern, never by color alone.

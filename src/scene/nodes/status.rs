@@ -7,7 +7,7 @@ use crate::sim::{CompactSort, Micros, NodeId, Status};
 
 use super::glyph::Sprite;
 use crate::scene::context::Scene;
-use crate::scene::ground::{MIN_SLOWDOWN, is_idle_client};
+use crate::scene::ground::is_idle_client;
 use crate::scene::output::display_list::{CardFrame, DisplayList};
 use crate::scene::output::geometry::BoundingBox;
 use crate::scene::output::layer::{Layer, Text};
@@ -56,7 +56,7 @@ pub(in crate::scene) fn card_frame(scene: &Scene, id: NodeId, node: &Node, sprit
     let is_down = node.status != Status::Up;
     // A wrong clock has an icon, and a card may say by how much.
     let has_fault = fault_label(scene, node).is_some_and(|fault| fault != CLOCK_SKEW);
-    let has_status = is_down || node.queue_len() > 0 || node.slow >= MIN_SLOWDOWN || has_fault;
+    let has_status = is_down || node.queue_len() > 0 || node.is_slowed() || has_fault;
     // Outside a lesson, the Restart button takes the place of a crashed card's status. The long form would stick out beside it.
     let prefers_short = !is_down || !scene.layout.focus().is_step;
     let status = has_status.then(|| match describe(scene, id) {
@@ -138,7 +138,7 @@ fn running_status(scene: &Scene, node: &Node, badge: Option<&Badge>) -> (String,
         _ if is_full => tr!("queue {waiting} · full"),
         _ => tr!("queue {waiting}"),
     };
-    if node.slow >= MIN_SLOWDOWN {
+    if node.is_slowed() {
         let factor = format_tenths(u64::from(node.slow) / 100);
         let slowdown = tr!("slow ×{factor}");
         return match waiting {

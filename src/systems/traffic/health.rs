@@ -36,7 +36,7 @@ fn purpose(census: &Census) -> Option<String> {
     if role == CallRole::Clients {
         return None;
     }
-    if role == CallRole::Cache && !census.is_out() && node.slow <= 1000 {
+    if role == CallRole::Cache && !census.is_out() && !node.is_slowed() {
         return Some(tr!("A cache helps only with the keys that it holds, and it starts empty."));
     }
     if role == CallRole::Cache && world.has_calls() && world.templates()[node.template as usize].calls.is_empty() {

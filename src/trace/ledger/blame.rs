@@ -4,9 +4,9 @@
 //! than work. A callee takes it only if it has a trouble of its own, so a pool that is too small keeps the blame.
 
 use crate::common::failure::FailureReason;
-use crate::model::state::{Probe, probe};
-use crate::model::{CallRole, Fate, Guard, Message, Node, Reason, Record, RecordKind, World};
-use crate::sim::{DropReason, Hold, NodeId, SortedMap, Status, Time};
+use crate::model::state::{Probe, is_working, probe};
+use crate::model::{CallRole, Fate, Guard, Message, MessageRole, Node, Reason, Record, RecordKind, World};
+use crate::sim::{DropReason, Hold, NodeId, SortedMap, Status, Time, Value};
 
 /// The longest chain of callees that is followed.
 const MAX_DEPTH: u32 = 16;
@@ -21,6 +21,8 @@ struct Past {
     failure: Option<(Time, Fate)>,
     /// Its calls that will never be answered.
     lost_calls: usize,
+    /// The outage that has stopped its latest request in any protocol, with the time.
+    unanswered: Option<(Time, Fate)>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -73,6 +75,24 @@ pub(super) fn without_server(world: &World, id: NodeId) -> Fate {
     servers.find_map(|other| outage(world, [id, other.id])).unwrap_or(own)
 }
 
+/// Returns whether a node can reach at most half of its group, itself included.
+fn lacks_majority(world: &World, node: &Node) -> bool {
+    let members = world.members(node.template as usize);
+    let is_reached =
+        |id: &&NodeId| world.node(**id).is_some_and(is_working) && outage(world, [node.id, **id]).is_none();
+    2 * members.iter().filter(is_reached).count() <= members.len()
+}
+
+/// Returns why a callee refuses requests for the lack of a primary or a backend.
+pub(super) fn without_primary(world: &World, callee: NodeId) -> Reason {
+    match world.node(callee) {
+        Some(node) if node.get("majority") == Some(Value::Flag(true)) && lacks_majority(world, node) => {
+            Reason::NoMajority
+        }
+        _ => Reason::NoServer,
+    }
+}
+
 fn workers_mostly_wait(node: &Node) -> bool {
     node.blocked > node.occupancy().busy()
 }
@@ -80,6 +100,7 @@ fn workers_mostly_wait(node: &Node) -> bool {
 impl Blame {
     /// Takes note of the crashes, and of the calls that fail, whether or not a user waits for them.
     pub(super) fn observe(&mut self, record: &Record, world: &World) {
+        self.note_unanswered(record, world);
         match &record.what {
             RecordKind::Crashed { .. } => {
                 self.nodes.insert(record.node, Past { crashed_at: Some(record.at), ..Past::default() });
@@ -114,6 +135,31 @@ impl Blame {
             },
             _ => {}
         }
+    }
+
+    fn note_unanswered(&mut self, record: &Record, world: &World) {
+        let is_paused = || world.node(record.node).is_some_and(|node| node.status == Status::Paused);
+        let (call, message) = match &record.what {
+            RecordKind::Lost { to, message, .. } => ([record.node, *to], message),
+            RecordKind::Arrived { from, message, .. } if is_paused() => ([*from, record.node], message),
+            _ => return,
+        };
+        if message.form() == MessageRole::Request
+            && let Some(fate) = outage(world, call)
+        {
+            self.nodes.or_default(call[0]).unanswered = Some((record.at, fate));
+        }
+    }
+
+    /// Returns the outage for which a node may wait, while it has held a request since a time and sent no reply.
+    pub(super) fn behind_silence(&self, world: &World, id: NodeId, since: Time) -> Option<Fate> {
+        let (at, fate) = self.nodes.get(&id)?.unanswered?;
+        let node = world.node(id)?;
+        // A group of replicas does without a minority.
+        if fate.place != id && world.group_index(fate.place) == Some(node.template) && !lacks_majority(world, node) {
+            return None;
+        }
+        if at >= since { Some(fate) } else { outage(world, [id, fate.place]) }
     }
 
     pub(super) fn note_failure(&mut self, caller: NodeId, at: Time, fate: Fate) {
@@ -237,6 +283,12 @@ impl Blame {
     pub fn of_calls(&self, world: &World, node: &Node, since: Time) -> Option<Fate> {
         let failure = self.failure_of(node.id).filter(|(at, _)| *at >= since).map(|(_, fate)| fate);
         failure.or_else(|| self.awaited(world, node, &probe(node), 0))
+    }
+
+    /// Returns why a worker's jobs have failed since a time, if any have. A job without a failed call can only be poison.
+    pub fn of_failed_jobs(&self, world: &World, worker: &Node, since: Time) -> Option<Fate> {
+        let has_poison = matches!(worker.get("poison"), Some(Value::Number(1.0..)));
+        self.of_calls(world, worker, since).or(has_poison.then(|| Fate::new(worker.id, Reason::Poison)))
     }
 
     /// Returns why jobs have piled up in a queue or a log since a time.

@@ -22,6 +22,7 @@ use crate::sim::{
     SortedMap, Time,
 };
 
+pub(crate) use blame::Blame;
 pub(crate) use durations::Durations;
 pub(crate) use follower::{Follower, Traffic};
 pub(crate) use norm::{ClassNorm, Floor, Norm};

@@ -8,7 +8,7 @@ use crate::common::request::Message as Call;
 use crate::model::{Fate, Message, MessageRole, Reason, Record, RecordKind, World};
 use crate::sim::{Digest, DropReason, Hold, Micros, NodeId, RecordId, RequestOutcome, Time};
 
-use super::blame::{Blame, at_callee, outage, without_server};
+use super::blame::{Blame, at_callee, outage, without_primary, without_server};
 
 /// The most legs and the most different waits that a way keeps. Further ones replace the oldest and the shortest.
 const MAX_LEGS: usize = 256;
@@ -34,8 +34,18 @@ struct Leg {
     since: Time,
     /// What the request is charged with while it waits for this leg.
     fate: Fate,
-    /// Whether it reports a failure.
+    /// Whether its message is an error reply.
     is_refusal: bool,
+}
+
+impl Leg {
+    /// Returns what the request has waited for, now that its node goes on with it.
+    fn finished_fate(&self, Step { world, blame, .. }: Step) -> Fate {
+        if self.fate.reason != Reason::NoReply {
+            return self.fate;
+        }
+        blame.behind_silence(world, self.to, self.since).unwrap_or(Fate { reason: Reason::Service, ..self.fate })
+    }
 }
 
 /// The step in which a request's way is extended.
@@ -43,7 +53,7 @@ struct Leg {
 pub(super) struct Step<'a> {
     pub world: &'a World,
     pub blame: &'a Blame,
-    /// Whether a timer began it.
+    /// Whether the step handles a timer instead of a message.
     pub is_timer: bool,
 }
 
@@ -137,7 +147,12 @@ impl Way {
                 (best, highest) = (Vec::new(), rank);
             }
             if rank == highest && (best.is_empty() || is_stopped) {
-                best.push(fate);
+                let is_silent = fate.reason == Reason::NoReply;
+                best.push(if is_silent {
+                    blame.behind_silence(world, leg.to, leg.since).unwrap_or(fate)
+                } else {
+                    fate
+                });
             }
         }
         // A request that lacks several replicas counts for any one of them, so that the table names them all.
@@ -154,21 +169,20 @@ impl Way {
         let now = step.world.now();
         if let Some(index) = self.legs.iter().position(|leg| leg.record == cause) {
             let leg = self.legs.remove(index);
-            self.charge(leg.fate, now);
+            self.charge(leg.finished_fate(step), now);
             self.is_failing = leg.is_refusal || leg.stage == Stage::Lost;
             if leg.stage == Stage::Lost {
                 self.failure = Some(leg.fate);
             }
             return true;
         }
-        // A timer is no timeout if the node waits for nobody. Like a disk or another request, it lets the node go on.
+        // A timer is a timeout only if the request is at another node. Otherwise it ends a local wait, as a disk write does.
         let is_own = |leg: &Leg| leg.to == node && leg.stage == Stage::Handled && !leg.is_refusal;
         let is_timeout =
             step.is_timer && (node == self.client || self.legs.is_empty() || !self.legs.iter().all(is_own));
         let held = self.legs.iter().rfind(|leg| !is_timeout && leg.to == node && leg.stage != Stage::Lost);
         let fate = match held {
-            Some(leg) if leg.fate.reason == Reason::NoReply => Fate { reason: Reason::Service, ..leg.fate },
-            Some(leg) => leg.fate,
+            Some(leg) => leg.finished_fate(step),
             None => self.awaited(step.world, step.blame),
         };
         self.charge(fate, now);
@@ -236,7 +250,7 @@ impl Way {
                 return;
             }
             Some(FailureReason::Shed) => Reason::Shed,
-            Some(FailureReason::NoServer) => Reason::NoServer,
+            Some(FailureReason::NoServer) => without_primary(world, call[1]),
             Some(FailureReason::NoFreeSlot) => Reason::NoSlot,
             Some(FailureReason::ConnectionRefused) => Reason::Down,
             _ => Reason::Errors,

@@ -99,3 +99,17 @@ fn more_capacity_for_a_database_that_collapses_is_no_diagnosis() {
         &["deliveries of jobs failed", "No tested change shows its mechanism", "no recovery either"],
     );
 }
+
+#[test]
+fn two_faults_that_are_both_needed_are_one_cause() {
+    let findings =
+        compare("lost-majority", &["--fault", "kill db-1 at 10s for 20s", "--fault", "kill db-2 at 10s for 20s"]);
+    assert_eq!(place(&findings), ["db", "no-majority"]);
+    assert_says(&findings, &["together with “kill db-", "db-3 could not reach the majority"]);
+}
+
+#[test]
+fn contention_and_poison_messages_are_named() {
+    assert_says(&compare("contention", &[]), &["The bottleneck was db", "Its requests slow each other down"]);
+    assert_says(&compare("poison", &[]), &["handlers received poison messages"]);
+}

@@ -24,12 +24,14 @@ pub fn Inspect() -> Html {
     let session = use_session_handle();
     let shows_hidden = use_selector(Player::shows_hidden);
     let is_guided = use_selector(Player::is_guided);
+    let has_selection = use_selector(|player| player.view().selected.is_some());
 
     html! {
         <>
             <Assumptions />
-            <Fates />
+            if !has_selection { <Fates /> }
             <Inspector />
+            if has_selection { <Fates /> }
             <StateView is_beside_step={is_guided} />
             if let Some(is_shown) = shows_hidden {
                 <p class="buttons">

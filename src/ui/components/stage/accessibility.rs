@@ -22,7 +22,7 @@ pub fn NodeButtons() -> Html {
     let nodes = player.timeline().run().world.nodes().filter(|(_, node)| player.view().draws(node.template));
     let buttons = nodes.take(MAX_BUTTONS).map(|(id, node)| {
         let status = match node.status {
-            Status::Up if node.slow > 1000 => "slow",
+            Status::Up if node.is_slowed() => "slow",
             Status::Up => "up",
             Status::Starting => "starting",
             Status::Paused => "paused",

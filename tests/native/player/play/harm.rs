@@ -1,9 +1,10 @@
 //! The strip flags harm for as long as it lasts.
 
 use faultline::player::{Action, GuideAction, Player, main_slider};
+use faultline::scenario::SimAction;
 use faultline::sim::Micros;
 
-use super::{open, play, strip, wait};
+use super::{open, play, strip, text, wait};
 use crate::shared::binary::faultline;
 use crate::shared::player::kill;
 
@@ -55,4 +56,37 @@ fn a_pasted_design_is_broken_flagged_shared_and_replayed() {
         faultline(&["run", &link, "--json"]).json()["digest"],
         format!("{:016x}", player.timeline().run().digest())
     );
+}
+
+#[test]
+fn a_silent_server_passes_the_blame_to_the_storage_that_it_waits_for() {
+    let mut player = open("1~fault-tolerance.view~playground.end");
+    player.dispatch(Action::Act(SimAction::Pause { node: "storage".into() }));
+    wait(&mut player, Micros::secs(4));
+    assert!(text(&player).contains("because storage was paused"), "{}", text(&player));
+}
+
+#[test]
+fn requests_that_an_earlier_outage_has_lost_are_no_harm_of_a_later_action() {
+    let design = r#"
+        name = "forever"
+        title = "Forever"
+        groups = [
+          { name = "users", kind = "generator", config = { rate = 20, timeout = "0s" } },
+          { name = "api", kind = "server", service_time.constant = "5ms" },
+        ]
+        links = [{ between = ["users", "api"], call = {} }]"#;
+    let mut player = Player::from_text(design).unwrap();
+    player.dispatch(Action::Guide(GuideAction::Play));
+    player.dispatch(Action::Pause);
+    let api = || "api-1".to_owned();
+    let slow = SimAction::Slow { node: api(), factor: 1.5 };
+    for (seconds, action) in
+        [(5, kill("api-1")), (1, Action::Act(SimAction::Restart { node: api() })), (30, Action::Act(slow))]
+    {
+        wait(&mut player, Micros::secs(seconds));
+        player.dispatch(action);
+    }
+    wait(&mut player, Micros::secs(5));
+    assert!(text(&player).contains("keeps working") && !text(&player).contains("was down"), "{}", text(&player));
 }

@@ -172,6 +172,7 @@ impl Oracle<'_> {
         let is_passive = [
             "no reply",
             "no primary",
+            "the majority",
             "pooled",
             "no connection",
             "held writes",
