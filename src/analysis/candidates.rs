@@ -135,7 +135,10 @@ pub(super) fn candidates(evidence: &Evidence, run: &Run, limit: Micros) -> Vec<C
         };
         for fix in (health_of(template.kind).fixes)(&suspect) {
             let candidate = Candidate { is_at_origin: origins.contains(&index), ..Candidate::new(run, id, None, fix) };
-            found.push(((distance, position(index)), candidate));
+            // Redundancy is the likeliest remedy for an outage.
+            let is_redundancy = candidate.fix.settings.iter().any(|(name, _)| ["count", "zones"].contains(name));
+            let is_likely = is_redundancy && reasons.iter().any(|reason| reason.is_outage());
+            found.push(((distance, position(index), !is_likely), candidate));
         }
         if !evidence.role(index).has_call_settings() {
             continue;
@@ -154,7 +157,7 @@ pub(super) fn candidates(evidence: &Evidence, run: &Run, limit: Micros) -> Vec<C
             };
             let rank = if is_toward_trouble { distances[callee.raw() as usize] } else { MAX_DISTANCE + 1 };
             for fix in fixes::of_arrow(&arrow) {
-                found.push(((rank, position(callee.raw())), Candidate::new(run, id, Some(callee), fix)));
+                found.push(((rank, position(callee.raw()), true), Candidate::new(run, id, Some(callee), fix)));
             }
         }
     }

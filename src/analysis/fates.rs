@@ -114,12 +114,14 @@ impl Fates {
     /// Leaves out the requests that had already ended in an earlier moment of the run, or have waited for an outage since.
     pub(super) fn since(mut self, earlier: &Fates) -> Fates {
         for old in &earlier.0 {
-            let Counts { mut failed, mut late, .. } = old.counts;
+            let Counts { mut failed, mut late, waiting } = old.counts;
+            let mut stuck = if old.fate.reason.is_outage() { waiting } else { 0 };
             for own in self.0.iter_mut().filter(|own| own.fate == old.fate) {
-                if old.counts.waiting > 0 && old.fate.reason.is_outage() && own.example.started == old.example.started {
-                    own.counts.waiting = own.counts.waiting.saturating_sub(old.counts.waiting);
+                if own.counts.waiting > 0 && own.example.started > old.example.started {
+                    stuck = 0;
                 }
-                for (count, rest) in [(&mut own.counts.failed, &mut failed), (&mut own.counts.late, &mut late)] {
+                let Counts { failed: own_failed, late: own_late, waiting: own_waiting } = &mut own.counts;
+                for (count, rest) in [(own_failed, &mut failed), (own_late, &mut late), (own_waiting, &mut stuck)] {
                     let taken = (*count).min(*rest);
                     *count -= taken;
                     *rest -= taken;

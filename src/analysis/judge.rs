@@ -205,7 +205,10 @@ impl Judgment {
         // A request that fails sooner has not been served faster.
         if sides.iter().all(|side| side.answered > 0.0) {
             let slowest = sides.map(|side| side.slowest.0 as f64);
-            scores.push(Score::of_levels(Yardstick::Slowest, slowest, sides[0].limit.0 as f64 / 2.0));
+            // Once a request is late, a third less of its wait is a clear change.
+            let (limit, longest) = (sides[0].limit.0 as f64, slowest[0].max(slowest[1]));
+            let resolution = if longest >= limit { limit.min(longest / 3.0) } else { limit };
+            scores.push(Score::of_levels(Yardstick::Slowest, slowest, resolution / 2.0));
         }
         scores.extend(levels);
         for (rank, score) in scores.iter_mut().enumerate() {

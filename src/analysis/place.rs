@@ -210,7 +210,8 @@ impl Evidence<'_> {
             replicas.retain(is_slow);
         }
         // Any worker could have taken a job, and any replica can be behind.
-        let is_shared = reason == Reason::Lag || self.role(group) == CallRole::Worker && reason.is_overload();
+        let is_shared = matches!(reason, Reason::Lag | Reason::Poison)
+            || self.role(group) == CallRole::Worker && reason.is_overload();
         let members = self.actual.members(group);
         let is_everywhere = is_shared || replicas.len() == members.len();
         let replicas = if is_everywhere { members } else { replicas };

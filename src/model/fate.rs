@@ -34,6 +34,8 @@ pub(crate) enum Reason {
     LostCalls,
     /// It ran and had the request, but sent nothing.
     NoReply,
+    /// It is the client, and had not sent the request's next message yet.
+    Unsent,
     /// A protocol's own refusal, with the word that the client has for it.
     Refused(&'static str),
     /// A log has fewer partitions than a group has workers.

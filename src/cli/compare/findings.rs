@@ -139,6 +139,7 @@ fn reason_name(reason: Reason) -> &'static str {
         Reason::ConnectionLimit => "connection-limit",
         Reason::Replication => "replication",
         Reason::LostCalls => "lost-calls",
+        Reason::Unsent => "unsent",
         Reason::NoReply => "no-reply",
         Reason::Refused(_) => "refused",
         Reason::Partitions => "partitions",

@@ -45,7 +45,10 @@ pub fn answer(player: &Player) -> Option<AnswerModel> {
         None => describe_action(player)?,
     };
     let situation = player.play.answer().and_then(|answer| answer.situation(player.timeline()));
-    if model.is_replay || situation.is_some_and(Situation::has_broken) {
+    // A playground's own action, such as a rumor, need not break anything for a remedy to make a difference.
+    let last = player.timeline().actions()[..player.timeline().applied_count()].last();
+    let is_own = last.is_some_and(|last| own_actions::describe(player.timeline(), &last.act).is_some());
+    if model.is_replay || situation.is_some_and(|situation| situation.has_broken() || is_own) {
         for (index, label) in offers(player) {
             model.remedies.push((label, Action::Story(StoryAction::TryRemedy(index))));
         }
@@ -198,9 +201,9 @@ pub(super) fn explain(situation: &Situation, note: Option<String>, timeline: &Ti
         _ => has_fates,
     };
     let counts = counts.into_iter().filter(|fact| !is_repeat(fact));
-    // A second harm says less than the messages whose loss led to the first.
+    // A second harm says less than the lost messages or the missing client that led to the first.
     let (losses, others): (Vec<&Fact>, Vec<&Fact>) =
-        counts.partition(|fact| matches!(fact, Fact::Outage(_)) && !situation.harms.is_empty());
+        counts.partition(|fact| matches!(fact, Fact::Outage(_) | Fact::NoClient(_)) && !situation.harms.is_empty());
     sentences.extend(losses.into_iter().map(describe).chain(note).chain(harms).chain(others.into_iter().map(describe)));
     sentences.truncate(MAX_REASONS);
     sentences.extend(margin(&timeline.run().world, situation.subject));

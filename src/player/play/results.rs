@@ -68,7 +68,8 @@ fn verdict(judgment: &Judgment) -> String {
     }
 }
 
-fn clause(score: &Score, [_, requests]: [&str; 2], timeline: &Timeline) -> String {
+fn clause(score: &Score, noun: [&str; 2], timeline: &Timeline) -> String {
+    let requests = noun[usize::from(score.before.round() != 1.0)];
     let values = [score.before, score.after];
     let [old, new] = match &score.yardstick {
         Yardstick::Problem(_) | Yardstick::Slowest => values.map(|time| format_duration(Micros::from_f64(time))),

@@ -36,6 +36,7 @@ pub fn describe_reason(reason: Reason, component: &str, replicas: &[String], pee
             tr!("{place} kept waiting for lost calls to {}, without a timeout", peer.unwrap_or_default())
         }
         Reason::NoReply => tr!("{place} sent no reply in time"),
+        Reason::Unsent => tr!("{place} waited before sending them on"),
         Reason::Refused("refused") => tr!("{place} refused requests"),
         Reason::Refused(word) => tr!("{place} refused requests ({})", translated(word)),
         Reason::Partitions => tr!("{place} had fewer partitions than workers"),

@@ -21,7 +21,7 @@ struct Past {
     failure: Option<(Time, Fate)>,
     /// Its calls that will never be answered.
     lost_calls: usize,
-    /// The outage that has stopped its latest request in any protocol, with the time.
+    /// The fault that has last held up one of its requests, in any protocol, with the time.
     unanswered: Option<(Time, Fate)>,
 }
 
@@ -45,9 +45,11 @@ fn is_cut_off(world: &World, id: NodeId) -> bool {
     node.links.iter().all(|link| link.cut || world.group_index(link.to) == Some(node.template))
 }
 
-/// The network's loss counts against the callee, unless it is the caller that is cut off.
+/// The network's loss counts against the callee, unless it is the caller that is cut off. If both are, one has only lost
+/// its last neighbor, and that one has fewer cut links.
 fn unreachable(world: &World, [caller, callee]: [NodeId; 2]) -> Fate {
-    if is_cut_off(world, caller) && !is_cut_off(world, callee) {
+    let cuts = |id| world.node(id).map_or(0, |node| node.links.iter().filter(|link| link.cut).count());
+    if is_cut_off(world, caller) && (!is_cut_off(world, callee) || cuts(caller) > cuts(callee)) {
         return Fate::new(caller, Reason::Unreachable);
     }
     at_callee(world, [caller, callee], Reason::Unreachable)
@@ -64,10 +66,19 @@ pub(super) fn outage(world: &World, call @ [caller, callee]: [NodeId; 2]) -> Opt
     }
 }
 
-/// Returns the fate of a request for which a node finds no server.
-pub(super) fn without_server(world: &World, id: NodeId) -> Fate {
-    let own = Fate::new(id, Reason::NoServer);
+/// Returns the outage or the slowdown that holds up a call at present.
+fn hindrance(world: &World, call: [NodeId; 2]) -> Option<Fate> {
+    let is_slow = world.node(call[1]).is_some_and(|node| node.slow >= MIN_SLOWDOWN);
+    outage(world, call).or_else(|| is_slow.then(|| at_callee(world, call, Reason::Service)))
+}
+
+/// Returns the fate of a request that a node has not sent. `reason` applies if that node and its callees are all well.
+pub(super) fn of_unsent(world: &World, id: NodeId, reason: Reason) -> Fate {
+    let own = Fate::new(id, reason);
     let Some(node) = world.node(id) else { return own };
+    if node.status == Status::Paused {
+        return Fate::new(id, Reason::Paused);
+    }
     let arrows = &world.templates()[node.template as usize].calls;
     let callees = node.links.iter().filter_map(|link| world.node(link.to));
     let is_callee = |other: &&Node| arrows.is_empty() || arrows.iter().any(|(group, _)| *group == other.template);
@@ -138,20 +149,21 @@ impl Blame {
     }
 
     fn note_unanswered(&mut self, record: &Record, world: &World) {
-        let is_paused = || world.node(record.node).is_some_and(|node| node.status == Status::Paused);
+        let is_unwell =
+            || world.node(record.node).is_some_and(|node| node.status == Status::Paused || node.is_slowed());
         let (call, message) = match &record.what {
             RecordKind::Lost { to, message, .. } => ([record.node, *to], message),
-            RecordKind::Arrived { from, message, .. } if is_paused() => ([*from, record.node], message),
+            RecordKind::Arrived { from, message, .. } if is_unwell() => ([*from, record.node], message),
             _ => return,
         };
         if message.form() == MessageRole::Request
-            && let Some(fate) = outage(world, call)
+            && let Some(fate) = hindrance(world, call)
         {
             self.nodes.or_default(call[0]).unanswered = Some((record.at, fate));
         }
     }
 
-    /// Returns the outage for which a node may wait, while it has held a request since a time and sent no reply.
+    /// Returns the fault for which a node may wait, while it has held a request since a time and sent no reply.
     pub(super) fn behind_silence(&self, world: &World, id: NodeId, since: Time) -> Option<Fate> {
         let (at, fate) = self.nodes.get(&id)?.unanswered?;
         let node = world.node(id)?;
@@ -159,7 +171,7 @@ impl Blame {
         if fate.place != id && world.group_index(fate.place) == Some(node.template) && !lacks_majority(world, node) {
             return None;
         }
-        if at >= since { Some(fate) } else { outage(world, [id, fate.place]) }
+        if at >= since { Some(fate) } else { hindrance(world, [id, fate.place]) }
     }
 
     pub(super) fn note_failure(&mut self, caller: NodeId, at: Time, fate: Fate) {
@@ -225,7 +237,7 @@ impl Blame {
                 let fate = present.or_else(|| Some(self.failure_of(id)?.1)).or_else(trouble);
                 behind(Guard::Breaker, node, fate.unwrap_or(Fate::new(id, Reason::NoServer)))
             }
-            Hold::NoServer => without_server(world, id),
+            Hold::NoServer => of_unsent(world, id, Reason::NoServer),
             Hold::Load => {
                 let probe = probe(node);
                 let loader = probe.wait.as_ref().map(|wait| at_callee(world, [id, wait.server], Reason::Service));

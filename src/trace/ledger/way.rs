@@ -8,7 +8,7 @@ use crate::common::request::Message as Call;
 use crate::model::{Fate, Message, MessageRole, Reason, Record, RecordKind, World};
 use crate::sim::{Digest, DropReason, Hold, Micros, NodeId, RecordId, RequestOutcome, Time};
 
-use super::blame::{Blame, at_callee, outage, without_primary, without_server};
+use super::blame::{Blame, at_callee, of_unsent, outage, without_primary};
 
 /// The most legs and the most different waits that a way keeps. Further ones replace the oldest and the shortest.
 const MAX_LEGS: usize = 256;
@@ -123,9 +123,15 @@ impl Way {
         }
         match outage(world, [leg.from, leg.to]) {
             Some(fate) if fate.place == leg.to => fate,
-            _ if leg.to == self.client && leg.fate.reason == Reason::NoReply => without_server(world, leg.to),
+            _ if leg.to == self.client && leg.fate.reason == Reason::NoReply => self.unsent(world),
             _ => leg.fate,
         }
+    }
+
+    /// Returns why the request waits at its client. After a failed attempt, it waits to be sent again.
+    fn unsent(&self, world: &World) -> Fate {
+        let fate = of_unsent(world, self.client, Reason::Unsent);
+        if fate.reason == Reason::Unsent { self.failure.unwrap_or(fate) } else { fate }
     }
 
     /// Returns the fate of the leg that best explains why nothing moves.
@@ -157,7 +163,7 @@ impl Way {
         }
         // A request that lacks several replicas counts for any one of them, so that the table names them all.
         let index = (Digest::of(&self.charged_until.0) % best.len().max(1) as u64) as usize;
-        best.get(index).copied().unwrap_or_else(|| without_server(world, self.client))
+        best.get(index).copied().unwrap_or_else(|| self.unsent(world))
     }
 
     /// Notes that a node's handler works on the request. Returns `false` if it works on a leg that has been given up.
@@ -309,7 +315,9 @@ impl Way {
         }
         let longest = self.longest_wait(None);
         let RequestOutcome::Failed(label) = outcome else { return longest };
-        let fate = self.failure.unwrap_or(Fate::new(self.client, Reason::Refused(label)));
+        // A coordinator that gives up may end the request in a later step than its timeout.
+        let own = if longest.reason.is_outage() { longest } else { Fate::new(self.client, Reason::Refused(label)) };
+        let fate = self.failure.unwrap_or(own);
         // A client that times out has its own word for that, not for the refusal.
         let has_word = matches!(fate.reason, Reason::Refused(_)) && !step.is_timer;
         if has_word { Fate { reason: Reason::Refused(label), ..fate } } else { fate }

@@ -81,7 +81,7 @@ fn every_format_of_the_report_has_its_sections_and_keeps_text_as_text() {
         for text in [
             "api → db: retry budget",
             "kill db",
-            "B: peak",
+            if name == "r.svg" { "Latency p99 (peak)" } else { "B: peak" },
             "From 0 to 8 s",
             "Violation",
             "Settings in B",

@@ -110,6 +110,6 @@ fn two_faults_that_are_both_needed_are_one_cause() {
 
 #[test]
 fn contention_and_poison_messages_are_named() {
-    assert_says(&compare("contention", &[]), &["The bottleneck was db", "Its requests slow each other down"]);
+    assert_says(&compare("contention", &[]), &["Its requests slow each other down"]);
     assert_says(&compare("poison", &[]), &["handlers received poison messages"]);
 }

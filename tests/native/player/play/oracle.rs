@@ -173,6 +173,7 @@ impl Oracle<'_> {
             "no reply",
             "no primary",
             "the majority",
+            "before sending",
             "pooled",
             "no connection",
             "held writes",
@@ -244,7 +245,9 @@ impl Oracle<'_> {
         if self.requests.is_empty() {
             return;
         }
-        let recently = Time(now.0.saturating_sub((1e6 * self.player.speed().min(1.0)) as u64).max(acted.0));
+        // One second of playback, at the speed at which a visitor sees it.
+        let speed = self.player.timeline().document().playground.as_ref().map_or(1.0, |playground| playground.speed);
+        let recently = Time(now.0.saturating_sub((1e6 * speed.min(1.0)) as u64).max(acted.0));
         let [successes, failures] = [true, false].map(|ok| self.ended(recently, ok).count());
         if state.contains("has stopped") {
             let has_clients = self.requests.iter().any(|request| !self.is_out(request.client));
@@ -268,7 +271,8 @@ impl Oracle<'_> {
             let is_harmed = |request: &Request| request.end.is_none_or(|(_, ok)| !ok) || latency(request) >= limit;
             let has_harm = self.requests.iter().filter(|request| !is_earlier(request)).any(is_harmed);
             let has_loss = self.count(since, |record| matches!(record.what, RecordKind::Lost { .. })) > 0;
-            self.expect(has_harm || has_loss, "degraded", text);
+            let lacks_client = self.requests.iter().any(|request| self.is_stopped(request.client));
+            self.expect(has_harm || has_loss || lacks_client, "degraded", text);
         }
     }
 
