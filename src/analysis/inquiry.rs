@@ -73,6 +73,8 @@ pub(crate) struct Incident {
     pub fates: Vec<FateRow>,
     pub place: Option<Place>,
     pub ending: Option<Ending>,
+    /// The tested trigger to which the ending refers.
+    pub ended_by: usize,
 }
 
 impl Incident {
@@ -337,6 +339,13 @@ impl Inquiry {
         // The window in which the cause began also has requests from before it.
         let is_mixed = span.len() > 1 && main.is_some_and(|main| actual.start_of(span.start) < main.at);
         let affected = span.start + usize::from(is_mixed)..span.end;
+        let mut ended = (0, None);
+        if let Cause::Needed(needed) = &cause {
+            let with_ending = |index: &usize| (*index, ending(&evidence, harm, &self.tested[*index], is_over));
+            // A harm that needs several triggers may last for as long as any of them.
+            let mut all = needed.iter().take(if needs_all { needed.len() } else { 1 }).map(with_ending);
+            ended = all.find(|(_, own)| *own == Some(Ending::WithCause)).unwrap_or_else(|| with_ending(&needed[0]));
+        }
         Ok(Incident {
             harm,
             from: actual.start_of(span.start).max(main.map_or(Time::ZERO, |main| main.at)),
@@ -346,7 +355,8 @@ impl Inquiry {
             requests: Outcomes::new(actual, None, &affected),
             requests_without: Outcomes::new(reference.unwrap_or(normal), None, &affected),
             types: Outcomes::by_type(actual, &affected),
-            ending: main.and_then(|main| ending(&evidence, harm, main, is_over)),
+            ended_by: ended.0,
+            ending: ended.1,
             bursts: harm.bursts(actual, &span),
             retries: actual.sum(Subject::All, Gauge::Retries, &affected),
             lost_writes: Harm::LostWrites.series(actual).iter().sum(),

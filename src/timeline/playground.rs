@@ -40,19 +40,16 @@ impl Timeline {
             shown.map_or(group.node_prefix(), String::as_str).clone_into(what);
             return action;
         }
-        let names = self.document.playground_names(playground);
         let world = &self.run().world;
-        let shown = |target: &str| {
-            if let Some(id) = world.find_released(target) {
+        action.with_titles(&self.document).map_targets(|target| {
+            if let Some(id) = world.find_released(target).or_else(|| world.find(target)) {
                 return world.name(id).to_owned();
             }
-            playground
-                .names
-                .get(&target.to_owned())
-                .cloned()
-                .unwrap_or_else(|| self.run().world.zones().title(&names.of_node(target)))
-        };
-        action.map_targets(shown).for_display(&self.document)
+            match playground.names.get(&target.to_owned()) {
+                Some(name) => name.clone(),
+                None => world.zones().title(&self.document.display_name(target)),
+            }
+        })
     }
 }
 

@@ -1,13 +1,11 @@
 //! The state of the system at the cursor, and what has been counted since it was last healthy.
 
-use std::rc::Rc;
-
 use crate::analysis::fates::FateRow;
 use crate::analysis::harm::Symptom;
 use crate::analysis::norm::norm;
 use crate::analysis::shift::exceeds;
 use crate::model::state::{Indicator, Scope, Signal, is_working, why_idle};
-use crate::model::{Node, Reason, Record, RecordKind};
+use crate::model::{Node, Reason, Record, RecordKind, Violation};
 use crate::scenario::{Run, SimAction};
 use crate::sim::{CompactSort, Micros, NodeId, Status, Time};
 use crate::timeline::Timeline;
@@ -39,8 +37,7 @@ pub(crate) enum State {
 /// Something that was counted, or read from the nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Fact {
-    /// The property with this name has been violated.
-    Violation(Rc<str>),
+    Violation(Violation),
     /// Every node that starts requests is out.
     NoClients,
     /// No request has been answered for so long.
@@ -50,11 +47,18 @@ pub(crate) enum Fact {
     /// An indicator has counted so many errors.
     Errors(&'static Indicator, u64),
     /// An indicator is far from its value before the incident.
-    Level { indicator: &'static Indicator, before: f64, now: f64 },
+    Level {
+        indicator: &'static Indicator,
+        before: f64,
+        now: f64,
+    },
     /// The amount of a harm that no user sees.
     Unseen(Symptom, f64),
     /// The requests per second that have started since the latest action, and that have been answered.
-    Demand { started: f64, answered: f64 },
+    Demand {
+        started: f64,
+        answered: f64,
+    },
     /// The latest milestone of a kind that the healthy system does not have.
     Milestone(Box<Record>),
     /// A node has received so many messages since the latest action.
@@ -206,7 +210,10 @@ impl Moments<'_> {
         if !now.is_healthy() && harms.is_empty() && now.classes.is_empty() {
             return State::Unknown;
         }
-        if !now.is_healthy() || harms.iter().any(|fact| matches!(fact, Fact::Violation(_))) {
+        let violations = self.run.violations();
+        let may_go_on = violations.last().is_some_and(|last| last.at >= self.acted)
+            || self.run.violation_count() as usize > violations.len();
+        if !now.is_healthy() || may_go_on && harms.iter().any(|fact| matches!(fact, Fact::Violation(_))) {
             return State::Degraded;
         }
         if !self.has_shown_work() {
@@ -251,7 +258,7 @@ impl Moments<'_> {
         // A document's own conditions are left out, because the health covers what they measure.
         let mut recent = run.violations().iter().filter(|violation| violation.at > start.at);
         if let Some(violation) = recent.find(|violation| !run.document().is_own_condition(&violation.check)) {
-            facts.push(Fact::Violation(violation.check.clone()));
+            facts.push(Fact::Violation(violation.clone()));
         }
         if now.has_no_clients {
             facts.push(Fact::NoClients);
@@ -343,7 +350,10 @@ impl Moments<'_> {
         if received > 0 || node.is_slowed() {
             return Some(Fact::Received(node.id, received));
         }
-        why_idle(&Scope::new(world, &self.run.history, [&[], &[]], None), node.id).map(Fact::Idle)
+        match why_idle(&Scope::new(world, &self.run.history, [&[], &[]], None), node.id) {
+            Some(reason) => Some(Fact::Idle(reason)),
+            None => self.now.is_healthy().then_some(Fact::Received(node.id, 0)),
+        }
     }
 
     /// Returns the outage that the user has just caused if the system is well, and otherwise the one with the most losses.

@@ -10,7 +10,7 @@ use crate::player::queries::explanation::list;
 use crate::player::queries::fates::{counted, fate_sentences};
 use crate::player::text::{capitalize, translated};
 use crate::scenario::SimAction;
-use crate::sim::{NodeId, PlainNumber};
+use crate::sim::{NodeId, PlainNumber, fixed};
 use crate::timeline::{TimedAction, Timeline};
 use crate::trace::describe_record;
 
@@ -20,6 +20,7 @@ use super::slider::describe_drag;
 
 /// The most sentences that say why, and the most nodes that the state names.
 const MAX_REASONS: usize = 2;
+const MAX_QUOTED_BYTES: usize = 90;
 const MAX_NAMED: usize = 3;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -197,7 +198,8 @@ pub(super) fn explain(situation: &Situation, note: Option<String>, timeline: &Ti
     // These would only repeat the fates, or distract from them.
     let is_repeat = |fact: &&Fact| match fact {
         Fact::Received(..) | Fact::Rescued(_) | Fact::NoClient(_) => false,
-        Fact::Outage(outage) if outage.lost + outage.held == 0 => situation.has_broken(),
+        Fact::Outage(outage) if outage.lost + outage.held == 0 => situation.state != State::Working,
+        Fact::Outage(_) if matches!(situation.harms.first(), Some(Fact::Violation(_))) => true,
         _ => has_fates,
     };
     let counts = counts.into_iter().filter(|fact| !is_repeat(fact));
@@ -228,7 +230,12 @@ fn describe_fact(fact: &Fact, situation: &Situation, timeline: &Timeline) -> Str
     let world = &timeline.run().world;
     let noun @ [request, requests] = situation.noun;
     match *fact {
-        Fact::Violation(ref name) => tr!("It broke the rule “{}”.", property_title(name, timeline)),
+        Fact::Violation(ref violation) => {
+            let at = fixed(violation.at.seconds(), 1);
+            let rule = tr!("At {at} s, it broke the rule “{}”", property_title(&violation.check, timeline));
+            let how = violation.told.trim_end_matches('.');
+            sentence(&if how.len() <= MAX_QUOTED_BYTES { tr!("{}: {}", rule, how) } else { rule })
+        }
         Fact::NoClients => tr!("No {request} can start."),
         Fact::NoClient(id) => tr!("{} starts no {requests} now.", world.name(id)),
         Fact::Standstill(duration) => tr!("No {request} has succeeded for {}.", format_duration(duration)),
@@ -259,7 +266,7 @@ fn describe_fact(fact: &Fact, situation: &Situation, timeline: &Timeline) -> Str
             tr!("{} {requests} start per second, and only {} succeed.", format_number(started), format_number(answered))
         }
         Fact::Milestone(ref record) => {
-            tr!("At {} s, {}.", crate::sim::fixed(record.at.seconds(), 1), describe_record(record, world))
+            tr!("At {} s, {}.", fixed(record.at.seconds(), 1), describe_record(record, world))
         }
         Fact::Received(id, 0) => sentence(&tr!("no work was sent to {name}", name = world.name(id))),
         Fact::Received(id, count) => tr!("{} has since received {}.", world.name(id), messages(count)),

@@ -86,6 +86,12 @@ fn add_label(world: &World, template: u32) -> String {
     tr!("Add {stem}")
 }
 
+/// Returns whether a node has lost a link other than those to neighbors that are cut off from everything.
+fn has_own_cut(world: &World, node: &Node) -> bool {
+    let is_cut_off = |node: &Node| node.links.iter().all(|link| link.cut);
+    is_cut_off(node) || node.links.iter().any(|link| link.cut && !world.node(link.to).is_some_and(is_cut_off))
+}
+
 /// Returns the entries of a target's menu that a click offers. A repair comes before a fault.
 pub fn direct_actions(player: &Player, target: Target) -> Vec<MenuEntry> {
     let world = &player.timeline().run().world;
@@ -112,7 +118,9 @@ pub fn direct_actions(player: &Player, target: Target) -> Vec<MenuEntry> {
             SimAction::Restart { .. } if !is_running => repairs.push(entry),
             SimAction::Resume { .. } | SimAction::Heal { .. } | SimAction::Release { .. } => repairs.push(entry),
             SimAction::Slow { factor: 1.0, .. } => repairs.push(entry),
-            SimAction::Rejoin { .. } => repairs.push(labeled("Reconnect it")),
+            SimAction::Rejoin { .. } if node.is_some_and(|node| has_own_cut(world, node)) => {
+                repairs.push(labeled("Reconnect it"))
+            }
             SimAction::Link { loss: Some(0.0), .. } => repairs.push(entry),
             SimAction::Kill { disk: false, .. } | SimAction::Cut { one_way: false, .. } | SimAction::Link { .. } => {
                 others.push(entry);

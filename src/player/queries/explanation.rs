@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::analysis::{Cause, Ending, Explanation, Harm, Incident, Outcomes, Place, Sustainer};
+use crate::analysis::{Cause, Ending, Explanation, FateRow, Harm, Incident, Outcomes, Place, Sustainer};
 use crate::model::{CallRole, Reason};
 use crate::player::text::translated;
 use crate::scenario::Document;
@@ -25,14 +25,14 @@ pub fn explain(side: &str, explanation: &Explanation, document: &Document) -> St
             sentences.extend(cause(incident, explanation, document));
             sentences.extend(other_effects(incident));
             match &incident.place {
-                Some(own) => sentences.extend(place(own)),
+                Some(own) => sentences.extend(place(own).into_iter().chain(other_fate(own, &incident.fates))),
                 None if incident.fates.is_empty() => sentences.push(tr!("No component accounts for it.")),
                 None => {
                     sentences.push(tr!("No single component accounts for most of it."));
                     sentences.extend(fate_sentences(&incident.fates, ["request", "requests"]));
                 }
             }
-            sentences.extend(ending(incident, explanation));
+            sentences.extend(ending(incident, explanation, document));
         }
         None if explanation.tested.is_empty() => sentences.push(tr!("{side} had no incident.")),
         None => {
@@ -239,6 +239,17 @@ fn place(place: &Place) -> Vec<String> {
     sentences
 }
 
+/// Says what became of a further quarter or more of the harmed requests, such as those at an overloaded survivor.
+fn other_fate(place: &Place, fates: &[FateRow]) -> Option<String> {
+    let total: u64 = fates.iter().map(|row| row.counts.total()).sum();
+    let is_told = |row: &FateRow| {
+        let is_same_kind = row.reason == place.reason || row.reason.is_overload() && place.reason.is_overload();
+        row.component == place.component && is_same_kind || row.reason == Reason::LostCalls
+    };
+    let index = fates.iter().position(|row| !is_told(row) && 4 * row.counts.total() >= total)?;
+    fate_sentences(&fates[index..=index], ["request", "requests"]).pop()
+}
+
 fn format_factor(factor: f64) -> String {
     fixed(factor, u32::from(factor < 3.0))
 }
@@ -267,19 +278,25 @@ fn overload(name: &str, place: &Place) -> Option<String> {
     (place.reason.is_overload() && !facts.is_empty()).then(|| tr!("The bottleneck was {name}, which {}.", list(&facts)))
 }
 
-fn ending(incident: &Incident, explanation: &Explanation) -> Option<String> {
-    let Cause::Needed(needed) = &incident.cause else { return None };
+fn ending(incident: &Incident, explanation: &Explanation, document: &Document) -> Option<String> {
+    let trigger = explanation.tested.get(incident.ended_by)?;
+    let cause =
+        if incident.needs_all { tr!("“{}”", describe_trigger(trigger, document)) } else { tr!("The cause") };
     let sustainers = match incident.ending.as_ref()? {
+        Ending::WithCause if incident.needs_all => return Some(tr!("The incident ended when {cause} did.")),
         Ending::BeforeCause => return Some(tr!("The system recovered while the cause was still there.")),
         Ending::WithCause => return Some(tr!("The incident ended when its cause did.")),
         Ending::Never => return Some(tr!("The cause was still there at the end of the run.")),
         Ending::AfterCause(sustainers) => sustainers,
     };
-    let end = format_seconds(explanation.tested[needed[0]].end?);
+    let end = format_seconds(trigger.end?);
+    if sustainers.is_empty() && incident.needs_all {
+        return Some(tr!("The incident outlasted {cause}, which ended at {end}."));
+    }
     if sustainers.is_empty() {
         return Some(tr!("The incident outlasted its cause, which ended at {end}."));
     }
-    Some(tr!("The cause ended at {end}. After that, {}.", list(&Vec::from_iter(sustainers.iter().map(sustainer)))))
+    Some(tr!("{cause} ended at {end}. After that, {}.", list(&Vec::from_iter(sustainers.iter().map(sustainer)))))
 }
 
 fn sustainer(sustainer: &Sustainer) -> String {

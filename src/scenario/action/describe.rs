@@ -109,8 +109,13 @@ impl SimAction {
 
     /// Returns a copy with the words that people see in place of keys. It is only good for describing.
     pub(crate) fn for_display(&self, document: &Document) -> SimAction {
+        self.with_titles(document).map_targets(|name| document.display_name(name))
+    }
+
+    /// Like [`SimAction::for_display`], but leaves the names of its targets.
+    pub(crate) fn with_titles(&self, document: &Document) -> SimAction {
         let shown = |value: &Value| Value::text(describe_value(value));
-        let action = match self.with_standard_names(document) {
+        match self.with_standard_names(document) {
             SimAction::Dial { dial: name, value } => {
                 let title = document.find_parameter(&name).map(|parameter| parameter.title.clone());
                 SimAction::Dial { dial: title.unwrap_or(name), value: shown(&value) }
@@ -127,8 +132,7 @@ impl SimAction {
                 SimAction::Add { what: group.and_then(|group| group.display_name.clone()).unwrap_or(what), name }
             }
             other => other,
-        };
-        action.map_targets(|name| document.display_name(name))
+        }
     }
 
     /// Describes the action with the names that it was given, such as `kill sender-1`.

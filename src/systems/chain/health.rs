@@ -6,7 +6,11 @@ pub(super) const HEALTH: Health =
     Health { indicators: &[Indicator::new("chain-node", "tail", Signal::Condition(tail))], purpose, ..Health::NONE };
 
 fn tail(scope: &Scope) -> Condition {
-    Condition::of_leader(scope, "chain-node", ["the chain had no tail", "more than one server acted as the tail"])
+    Condition::of_leader(
+        scope,
+        "chain-node",
+        ["no server was answering as the tail", "more than one server acted as the tail"],
+    )
 }
 
 fn purpose(census: &Census) -> Option<String> {

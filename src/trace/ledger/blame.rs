@@ -166,12 +166,15 @@ impl Blame {
     /// Returns the fault for which a node may wait, while it has held a request since a time and sent no reply.
     pub(super) fn behind_silence(&self, world: &World, id: NodeId, since: Time) -> Option<Fate> {
         let (at, fate) = self.nodes.get(&id)?.unanswered?;
-        let node = world.node(id)?;
-        // A group of replicas does without a minority.
-        if fate.place != id && world.group_index(fate.place) == Some(node.template) && !lacks_majority(world, node) {
-            return None;
-        }
         if at >= since { Some(fate) } else { hindrance(world, [id, fate.place]) }
+    }
+
+    /// Like [`Blame::behind_silence`], once the node has gone on. A group of replicas does without a minority.
+    pub(super) fn behind_delay(&self, world: &World, id: NodeId, since: Time) -> Option<Fate> {
+        let fate = self.behind_silence(world, id, since)?;
+        let node = world.node(id)?;
+        let is_peer = fate.place != id && world.group_index(fate.place) == Some(node.template);
+        if is_peer && !lacks_majority(world, node) { None } else { Some(fate) }
     }
 
     pub(super) fn note_failure(&mut self, caller: NodeId, at: Time, fate: Fate) {

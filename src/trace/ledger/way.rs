@@ -44,7 +44,7 @@ impl Leg {
         if self.fate.reason != Reason::NoReply {
             return self.fate;
         }
-        blame.behind_silence(world, self.to, self.since).unwrap_or(Fate { reason: Reason::Service, ..self.fate })
+        blame.behind_delay(world, self.to, self.since).unwrap_or(Fate { reason: Reason::Service, ..self.fate })
     }
 }
 
@@ -335,7 +335,11 @@ impl Way {
                 longest = (fate, time);
             }
         }
-        longest.0
+        // The trips of a request that is refused again and again add up, although the network is well.
+        match self.failure {
+            Some(refusal @ Fate { reason: Reason::Refused(_), .. }) if longest.0.reason == Reason::Network => refusal,
+            _ => longest.0,
+        }
     }
 
     /// Returns where the request has spent the most time so far.

@@ -113,3 +113,10 @@ fn contention_and_poison_messages_are_named() {
     assert_says(&compare("contention", &[]), &["Its requests slow each other down"]);
     assert_says(&compare("poison", &[]), &["handlers received poison messages"]);
 }
+
+#[test]
+fn a_harm_that_needs_two_faults_ends_with_the_longer_one() {
+    let findings =
+        compare("cold-standby", &["--fault", "slow db-2 x8 at 2s for 24s", "--fault", "pause db-1 at 5s for 3s"]);
+    assert_says(&findings, &["together with", "The incident ended when “slow db-2 ×8” did."]);
+}

@@ -1,12 +1,13 @@
 //! The strip flags harm for as long as it lasts.
 
-use faultline::player::{Action, GuideAction, Player, main_slider};
+use faultline::player::{Action, GuideAction, Player, direct_actions, main_slider};
 use faultline::scenario::SimAction;
+use faultline::scene::Target;
 use faultline::sim::Micros;
 
 use super::{open, play, strip, text, wait};
 use crate::shared::binary::faultline;
-use crate::shared::player::kill;
+use crate::shared::player::{kill, node};
 
 fn is_flagged(player: &Player) -> bool {
     strip(player).iter().any(|figure| figure.contains('!') && !figure.starts_with("nodes up"))
@@ -89,4 +90,23 @@ fn requests_that_an_earlier_outage_has_lost_are_no_harm_of_a_later_action() {
     }
     wait(&mut player, Micros::secs(5));
     assert!(text(&player).contains("keeps working") && !text(&player).contains("was down"), "{}", text(&player));
+}
+
+#[test]
+fn an_answer_calls_a_node_what_the_canvas_calls_it() {
+    let mut player = open("1~specialised-parts.view~playground.end");
+    let target = Target::Node(node(&player, "pay-route"));
+    player.dispatch(direct_actions(&player, target).remove(0).action);
+    wait(&mut player, Micros::secs(1));
+    assert!(text(&player).starts_with("You killed pay-route."), "{}", text(&player));
+}
+
+#[test]
+fn only_the_node_that_is_cut_off_can_be_reconnected() {
+    let mut player = open("1~raft.view~playground.end");
+    player.dispatch(Action::Act(SimAction::Isolate { node: "server-4".into() }));
+    let can_reconnect = |name| {
+        direct_actions(&player, Target::Node(node(&player, name))).iter().any(|entry| entry.label == "Reconnect it")
+    };
+    assert_eq!(["server-4", "server-2"].map(can_reconnect), [true, false]);
 }
