@@ -68,10 +68,10 @@ pub(super) fn ending(incident: &Evidence, harm: Harm, cause: &Trigger, is_over: 
     }
     let tolerance = Micros(profile.start_of(TOLERANCE_WINDOWS).0);
     if end + tolerance < cause_end {
-        // The last requests of an outage can wait it out instead of failing.
+        // The last requests of an outage can wait it out instead of failing, and another fault can take over.
         let rest = incident.span.end..profile.window_of(cause_end).min(profile.windows);
-        let late: f64 = Harm::Slow.series(profile).get(rest.clone()).unwrap_or_default().iter().sum();
-        let is_normal = late <= BUDGET * Outcomes::new(profile, None, &rest).started;
+        let sum = |harm: Harm| harm.series(profile).get(rest.clone()).unwrap_or_default().iter().sum::<f64>();
+        let is_normal = sum(Harm::Slow) + sum(Harm::Unanswered) <= BUDGET * Outcomes::new(profile, None, &rest).started;
         return match harm {
             Harm::Unanswered | Harm::Slow | Harm::Backlog if is_normal => Some(Ending::BeforeCause),
             _ => None,

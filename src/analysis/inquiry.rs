@@ -57,6 +57,8 @@ pub(crate) struct Incident {
     /// The harm in that interval, and in the run without the cause.
     pub amount: f64,
     pub amount_without: f64,
+    /// The further requests that went unanswered outside that interval, if they are many more than without any trigger.
+    pub unanswered_elsewhere: Option<f64>,
     /// The requests that started in that interval, and in the run without the cause.
     pub requests: Outcomes,
     pub requests_without: Outcomes,
@@ -339,6 +341,9 @@ impl Inquiry {
         // The window in which the cause began also has requests from before it.
         let is_mixed = span.len() > 1 && main.is_some_and(|main| actual.start_of(span.start) < main.at);
         let affected = span.start + usize::from(is_mixed)..span.end;
+        let [inside, all, usual] = [(actual, span.clone()), (actual, 0..with.len()), (normal, 0..with.len())]
+            .map(|(profile, span)| Outcomes::new(profile, None, &span).unanswered());
+        let is_large = all - inside >= MIN_SHARE / 2.0 * all && Harm::Unanswered.exceeds(all - inside, usual);
         let mut ended = (0, None);
         if let Cause::Needed(needed) = &cause {
             let with_ending = |index: &usize| (*index, ending(&evidence, harm, &self.tested[*index], is_over));
@@ -352,6 +357,7 @@ impl Inquiry {
             until: is_over.then(|| actual.start_of(span.end)),
             amount: harm.total(&with[span.clone()]),
             amount_without: harm.total(&without[span.clone()]),
+            unanswered_elsewhere: is_large.then_some(all - inside),
             requests: Outcomes::new(actual, None, &affected),
             requests_without: Outcomes::new(reference.unwrap_or(normal), None, &affected),
             types: Outcomes::by_type(actual, &affected),

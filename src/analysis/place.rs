@@ -199,7 +199,7 @@ impl Evidence<'_> {
         let (main, _) = *ranked(&own, &|fate| Some(kind(fate))).first()?;
         own.retain(|(fate, _)| kind(fate) == main);
         let (reason, _) = *ranked(&own, &|fate| Some(fate.reason)).first()?;
-        Some(self.describe(group, reason, &own))
+        reason.is_known().then(|| self.describe(group, reason, &own))
     }
 
     fn describe(&self, group: u32, reason: Reason, fates: &[(Fate, f64)]) -> Place {

@@ -44,6 +44,8 @@ pub(crate) enum Reason {
     Poison,
     /// Its replicas were behind, so reads were stale or writes were lost.
     Lag,
+    /// Its client ended it with this word, and its way shows no reason. The place is that client.
+    Unexplained(&'static str),
     /// Too many requests were open to follow this one. The place is its client.
     NotFollowed,
 }
@@ -52,6 +54,10 @@ impl Reason {
     /// Returns whether a fault stopped the request, so that it cannot be chance.
     pub fn is_outage(self) -> bool {
         matches!(self, Reason::Down | Reason::Paused | Reason::Unreachable | Reason::LostCalls)
+    }
+
+    pub fn is_known(self) -> bool {
+        !matches!(self, Reason::Unexplained(_) | Reason::NotFollowed)
     }
 
     /// Returns whether the node had more work than it could do.

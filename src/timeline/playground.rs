@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use crate::scenario::{Document, Playground, Run, SimAction};
+use crate::sim::NodeId;
 
 use super::Timeline;
 
@@ -42,7 +43,9 @@ impl Timeline {
         }
         let world = &self.run().world;
         action.with_titles(&self.document).map_targets(|target| {
-            if let Some(id) = world.find_released(target).or_else(|| world.find(target)) {
+            // The node may have been removed since.
+            let mut placed = (0..world.placed() as u32).map(NodeId);
+            if let Some(id) = placed.find(|id| world.released_name(*id) == target).or_else(|| world.find(target)) {
                 return world.name(id).to_owned();
             }
             match playground.names.get(&target.to_owned()) {

@@ -14,7 +14,7 @@ pub(super) struct Reading {
     pub at: Time,
     pub classes: Vec<Class>,
     pub fates: Fates,
-    pub traffic: Vec<Traffic>,
+    traffic: Vec<[Traffic; 2]>,
     pub indicators: Vec<Level>,
     pub figures: Vec<Figure>,
     /// Whether every node that starts requests is out, and whether every node is.
@@ -62,8 +62,11 @@ impl Reading {
         self.classes.iter().map(read).max().unwrap_or_default()
     }
 
-    pub fn traffic(&self, id: NodeId) -> Traffic {
-        self.traffic.get(id.0 as usize).copied().unwrap_or_default()
+    /// Returns a node's messages since an earlier reading. Heartbeats count only for a node that gets nothing else.
+    pub fn traffic_since(&self, earlier: &Reading, id: NodeId) -> Traffic {
+        let [now, before] = [self, earlier].map(|own| own.traffic.get(id.0 as usize).copied().unwrap_or_default());
+        let kind = usize::from(now[0] == Traffic::default());
+        Traffic { arrived: now[kind].arrived - before[kind].arrived, lost: now[kind].lost - before[kind].lost }
     }
 
     pub fn figure(&self, indicator: &Indicator) -> Option<&Figure> {

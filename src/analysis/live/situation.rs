@@ -29,6 +29,8 @@ pub(crate) enum State {
     /// It works, after some harm.
     Recovered,
     Degraded,
+    /// Requests are harmed, and none that started after the latest action has been answered.
+    Stalled,
     Stopped,
     /// A system without requests is in this condition, which is not its normal one.
     Abnormal(&'static Indicator, String),
@@ -42,8 +44,12 @@ pub(crate) enum Fact {
     NoClients,
     /// No request has been answered for so long.
     Standstill(Micros),
-    /// A condition had this problem for about so long.
-    Problem(&'static str, Micros),
+    /// A condition has had this problem for about so long.
+    Problem {
+        clause: &'static str,
+        duration: Micros,
+        goes_on: bool,
+    },
     /// An indicator has counted so many errors.
     Errors(&'static Indicator, u64),
     /// An indicator is far from its value before the incident.
@@ -75,7 +81,7 @@ pub(crate) enum Fact {
     Answered(u64),
 }
 
-/// The messages for a node that is out, apart from heartbeats.
+/// The messages for a node that is out.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Outage {
     pub node: NodeId,
@@ -114,6 +120,8 @@ pub(crate) struct Situation {
     /// The node that the latest action was about.
     pub subject: Option<NodeId>,
     pub is_after_repair: bool,
+    /// Whether the system was healthy just before the latest action.
+    pub was_healthy: bool,
     pub out: Vec<NodeId>,
 }
 
@@ -159,7 +167,7 @@ impl Situation {
         let state = moments.state(&harms, is_harmed);
         let mut fates = fates.rows(&run.world);
         // While the harm goes on, its present reason comes first.
-        if matches!(state, State::Degraded | State::Stopped)
+        if matches!(state, State::Degraded | State::Stalled | State::Stopped)
             && let Some(latest) = moments.now.fates.clone().since(&gesture.fates).rows(&run.world).first()
         {
             fates.compact_sort_by_key(|row| row.component != latest.component || row.reason != latest.reason);
@@ -176,8 +184,13 @@ impl Situation {
             noun: instruments.noun(),
             subject,
             out: moments.out.clone(),
+            was_healthy: gesture.is_healthy(),
             is_after_repair: applied.last().is_some_and(|timed| is_repair(&timed.act)),
         }
+    }
+
+    pub fn is_broken(&self) -> bool {
+        !matches!(self.state, State::Unknown | State::Working | State::Recovered)
     }
 
     /// Returns whether anything has gone wrong, now or earlier.
@@ -213,6 +226,10 @@ impl Moments<'_> {
         let violations = self.run.violations();
         let may_go_on = violations.last().is_some_and(|last| last.at >= self.acted)
             || self.run.violation_count() as usize > violations.len();
+        let has_had_time = now.at >= self.acted + self.settling_time;
+        if is_harmed && has_had_time && !now.is_healthy() && now.latest(|class| class.newest_answered) < self.acted {
+            return State::Stalled;
+        }
         if !now.is_healthy() || may_go_on && harms.iter().any(|fact| matches!(fact, Fact::Violation(_))) {
             return State::Degraded;
         }
@@ -274,7 +291,9 @@ impl Moments<'_> {
             if abnormal > 0.0
                 && let Some(problem) = meter.problem
             {
-                facts.push(Fact::Problem(problem, Micros(run.ledger.recent().grid.start_of(abnormal as usize).0)));
+                let duration = Micros(run.ledger.recent().grid.start_of(abnormal as usize).0);
+                let goes_on = now.figure(meter.indicator).is_some_and(|figure| figure.now.is_bad);
+                facts.push(Fact::Problem { clause: problem, duration, goes_on });
             }
         }
         for figure in now.figures.iter().filter(|figure| figure.now.is_bad) {
@@ -368,7 +387,7 @@ impl Moments<'_> {
     }
 
     fn received(&self, id: NodeId) -> u64 {
-        self.now.traffic(id).arrived - self.gesture.traffic(id).arrived
+        self.now.traffic_since(self.gesture, id).arrived
     }
 
     fn outage(&self, id: NodeId, node: &Node) -> Outage {
@@ -378,7 +397,7 @@ impl Moments<'_> {
         let others = Vec::from_iter(members.filter(is_at_work));
         Outage {
             node: id,
-            lost: self.now.traffic(id).lost - self.start.traffic(id).lost,
+            lost: self.now.traffic_since(self.start, id).lost,
             held: if node.status == Status::Paused { node.inbox().count() as u64 } else { 0 },
             received: others.iter().map(|other| self.received(*other)).sum(),
             others,

@@ -144,7 +144,7 @@ fn reason_name(reason: Reason) -> &'static str {
         Reason::Refused(_) => "refused",
         Reason::Partitions => "partitions",
         Reason::Lag => "replication-lag",
-        Reason::NotFollowed => "unknown",
+        Reason::Unexplained(_) | Reason::NotFollowed => "unknown",
     }
 }
 

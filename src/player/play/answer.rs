@@ -77,6 +77,7 @@ fn describe_action(player: &Player) -> Option<AnswerModel> {
     let authored =
         own.as_ref().map(|(own, _)| &own.why).or(slider.map(|slider| &slider.why)).map(|why| translated(why));
     let note = authored.or(part.as_ref().map(|part| part.why.clone())).filter(|note| !note.is_empty());
+    let is_setting = part.is_none() && matches!(last.act, SimAction::Set { .. } | SimAction::Dial { .. });
     let is_repair = own.as_ref().is_some_and(|(own, _)| own.repairs);
     let gesture = own.map(|(_, text)| text).or(drag).or(part.map(|part| part.gesture));
     let subject = situation.and_then(|situation| situation.subject);
@@ -91,11 +92,12 @@ fn describe_action(player: &Player) -> Option<AnswerModel> {
     };
     let Some(situation) = situation else { return Some(model) };
     model.change = describe_state(situation, actions, timeline);
-    model.explanations = explain(situation, note, timeline);
-    let is_broken = matches!(situation.state, State::Degraded | State::Stopped | State::Abnormal(..));
+    // It would read as the reason for a harm that an earlier outage may have done.
+    let has_other_cause = situation.is_broken() && !situation.out.is_empty() && is_setting;
+    model.explanations = explain(situation, if has_other_cause { None } else { note }, timeline);
     if let Some(playground) = timeline.playground()
         && !playground.lasting.is_empty()
-        && is_broken
+        && situation.is_broken()
         && (is_repair || matches!(last.act, SimAction::Restart { .. }))
         && situation.out.is_empty()
     {
@@ -153,13 +155,15 @@ fn lacks_a_service(situation: &Situation) -> bool {
 
 /// Names the nodes that are out, unless the sentence of the gesture has done so.
 pub(super) fn describe_state(situation: &Situation, gesture: &[TimedAction], timeline: &Timeline) -> String {
+    let is_recovering = situation.is_after_repair && !situation.was_healthy;
     let state = match &situation.state {
         State::Unknown => return String::new(),
         State::Working if lacks_a_service(situation) => tr!("the system keeps working for now"),
         State::Working => tr!("the system keeps working"),
         State::Recovered if situation.is_after_repair => tr!("the system has recovered"),
         State::Recovered => tr!("the system faltered, and has recovered"),
-        State::Degraded | State::Stopped if situation.is_after_repair => tr!("the system has not recovered yet"),
+        State::Degraded | State::Stalled | State::Stopped if is_recovering => tr!("the system has not recovered yet"),
+        State::Stalled => tr!("no new {request} has succeeded", request = situation.noun[0]),
         State::Degraded => tr!("the system is degraded"),
         State::Stopped => tr!("the system has stopped"),
         State::Abnormal(indicator, text) => tr!("{}: {}", indicator.title, text),
@@ -239,10 +243,10 @@ fn describe_fact(fact: &Fact, situation: &Situation, timeline: &Timeline) -> Str
         Fact::NoClients => tr!("No {request} can start."),
         Fact::NoClient(id) => tr!("{} starts no {requests} now.", world.name(id)),
         Fact::Standstill(duration) => tr!("No {request} has succeeded for {}.", format_duration(duration)),
-        Fact::Problem(clause, duration) if matches!(situation.state, State::Abnormal(..)) => {
+        Fact::Problem { clause, duration, goes_on: true } => {
             sentence(&tr!("{clause} for about {} so far", format_duration(duration)))
         }
-        Fact::Problem(clause, duration) => sentence(&tr!("{clause} for about {}", format_duration(duration))),
+        Fact::Problem { clause, duration, .. } => sentence(&tr!("{clause} for about {}", format_duration(duration))),
         Fact::Errors(indicator, count) => {
             sentence(&tr!("{errors} so far: {count}", errors = indicator.title.trim_end_matches(" per second")))
         }
@@ -289,7 +293,7 @@ fn describe_outage(outage: &Outage, situation: &Situation, world: &World) -> Str
         (lost, 0) => tr!("{} did not reach {name}", messages(lost)),
         (_, held) => tr!("{} had to wait at {name}", messages(held)),
     };
-    if matches!(situation.state, State::Degraded | State::Stopped | State::Abnormal(..) | State::Unknown) {
+    if situation.is_broken() || situation.state == State::Unknown {
         return sentence(&loss);
     }
     if !outage.others.is_empty() {

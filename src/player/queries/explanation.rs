@@ -2,10 +2,12 @@
 
 use std::rc::Rc;
 
-use crate::analysis::{Cause, Ending, Explanation, FateRow, Harm, Incident, Outcomes, Place, Sustainer};
+use crate::analysis::{
+    Cause, Change, Ending, Explanation, FateRow, Harm, Incident, Outcomes, Place, Sustainer, Trigger,
+};
 use crate::model::{CallRole, Reason};
 use crate::player::text::translated;
-use crate::scenario::Document;
+use crate::scenario::{Document, SimAction};
 use crate::sim::fixed;
 
 use super::fates::{describe_reason, fate_sentences};
@@ -33,11 +35,21 @@ pub fn explain(side: &str, explanation: &Explanation, document: &Document) -> St
                 }
             }
             sentences.extend(ending(incident, explanation, document));
+            if let Some(count) = incident.unanswered_elsewhere {
+                sentences.push(tr!(
+                    "Another {} requests failed outside that interval, which this does not explain.",
+                    whole(count)
+                ));
+            }
         }
         None if explanation.tested.is_empty() => sentences.push(tr!("{side} had no incident.")),
         None => {
             sentences.push(tr!("{side} had no incident: it did about as well as the same run without its actions."))
         }
+    }
+    let erases = |trigger: &Trigger| matches!(trigger.change, Change::Action(SimAction::Kill { disk: true, .. }));
+    if document.has_calls() && explanation.tested.iter().any(erases) {
+        sentences.push(tr!("Writes that were lost with an erased disk are not counted."));
     }
     if explanation.untested > 0 {
         sentences.push(tr!("The actions furthest from it were not tested ({} of them).", explanation.untested));

@@ -40,6 +40,7 @@ pub fn describe_reason(reason: Reason, component: &str, replicas: &[String], pee
         Reason::Refused("refused") => tr!("{place} refused requests"),
         Reason::Refused(word) => tr!("{place} refused requests ({})", translated(word)),
         Reason::Partitions => tr!("{place} had fewer partitions than workers"),
+        Reason::Unexplained(word) => tr!("unknown: {place} ended them as “{}”", translated(word)),
         Reason::NotFollowed => tr!("unknown, because too many requests were open at once"),
         Reason::Lag => tr!("the replicas of {place} were behind its primary"),
     }
@@ -62,7 +63,7 @@ pub fn counted(count: u64, noun: [&str; 2]) -> String {
 
 /// Returns a sentence for the largest row if it has nearly all the requests, and otherwise also for the next.
 pub fn fate_sentences(rows: &[FateRow], noun: [&str; 2]) -> Vec<String> {
-    let rows = Vec::from_iter(rows.iter().filter(|row| row.reason != Reason::NotFollowed));
+    let rows = Vec::from_iter(rows.iter().filter(|row| row.reason.is_known()));
     let total: u64 = rows.iter().map(|row| row.counts.total()).sum();
     let is_alone = rows.first().is_some_and(|row| 4 * row.counts.total() > 3 * total);
     rows.iter().take(if is_alone { 1 } else { 2 }).map(|row| sentence(row, noun)).collect()

@@ -17,20 +17,17 @@ pub(super) const HEALTH: Health = Health {
 fn accuracy(scope: &Scope) -> Condition {
     let members = scope.all::<Member>();
     let (mut running, mut wrong) = (0, 0);
-    let mut problem = None;
     for observer in members.iter().filter(|member| member.node.status == Status::Up) {
         let mut others = members.iter().filter(|other| other.id != observer.id);
-        let error = others.find_map(|other| match (belief(observer, other.id)?, other.node.status == Status::Up) {
-            (MemberStatus::Faulty | MemberStatus::Left, true) => Some("some members listed a running node as failed"),
-            (MemberStatus::Alive | MemberStatus::Suspect, false) => {
-                Some("some members had not yet detected a stopped node")
-            }
-            _ => None,
+        let is_wrong = others.any(|other| match belief(observer, other.id) {
+            Some(MemberStatus::Faulty | MemberStatus::Left) => other.node.status == Status::Up,
+            Some(MemberStatus::Alive | MemberStatus::Suspect) => other.node.status != Status::Up,
+            None => false,
         });
         running += 1;
-        wrong += usize::from(error.is_some());
-        problem = problem.or(error);
+        wrong += usize::from(is_wrong);
     }
+    let problem = (wrong > 0).then_some("some members had out-of-date news of a peer");
     Condition { text: tr!("{} of {running} right", running - wrong), problem }
 }
 

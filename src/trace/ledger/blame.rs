@@ -23,6 +23,8 @@ struct Past {
     lost_calls: usize,
     /// The fault that has last held up one of its requests, in any protocol, with the time.
     unanswered: Option<(Time, Fate)>,
+    /// The node of another group that has last missed one of its heartbeats.
+    missed: Option<NodeId>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -156,6 +158,9 @@ impl Blame {
             RecordKind::Arrived { from, message, .. } if is_unwell() => ([*from, record.node], message),
             _ => return,
         };
+        if message.form() == MessageRole::Beat && world.group_index(call[0]) != world.group_index(call[1]) {
+            self.nodes.or_default(call[0]).missed = Some(call[1]);
+        }
         if message.form() == MessageRole::Request
             && let Some(fate) = hindrance(world, call)
         {
@@ -175,6 +180,13 @@ impl Blame {
         let node = world.node(id)?;
         let is_peer = fate.place != id && world.group_index(fate.place) == Some(node.template);
         if is_peer && !lacks_majority(world, node) { None } else { Some(fate) }
+    }
+
+    /// Returns the fate of a request that a protocol's node refuses. It may have lost the manager that grants its lease.
+    pub(super) fn of_refusal(&self, world: &World, call @ [_, callee]: [NodeId; 2]) -> Fate {
+        let manager = self.nodes.get(&callee).and_then(|past| past.missed);
+        let fate = manager.and_then(|manager| outage(world, [callee, manager]));
+        fate.unwrap_or(at_callee(world, call, Reason::Refused("refused")))
     }
 
     pub(super) fn note_failure(&mut self, caller: NodeId, at: Time, fate: Fate) {

@@ -1,6 +1,6 @@
 //! Follows the way of every open request of the users, and counts the messages of each node.
 
-use crate::model::{Fate, MessageRole, Reason, Record, RecordKind, World};
+use crate::model::{Fate, Message, MessageRole, Reason, Record, RecordKind, World};
 use crate::sim::{DropReason, Hold, NodeId, RecordId, RequestId, RequestOutcome, SortedMap, Time};
 
 use super::blame::Blame;
@@ -9,7 +9,7 @@ use super::way::{Step, Way, is_awaited};
 /// The most requests that are followed at once in a run whose snapshots copy their ways.
 const MAX_WAYS: usize = 8_192;
 
-/// The messages for one node, apart from heartbeats.
+/// The messages for one node.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Traffic {
     pub arrived: u64,
@@ -25,8 +25,8 @@ pub(crate) struct Follower {
     /// Whether it keeps at most [`MAX_WAYS`].
     pub is_limited: bool,
     pub blame: Blame,
-    /// By node ID. A node that has had no message may be missing.
-    pub traffic: Vec<Traffic>,
+    /// Each node's work and its heartbeats, by node ID. A node that has had no message may be missing.
+    pub traffic: Vec<[Traffic; 2]>,
     /// Whether a timer began the latest step.
     is_timer: bool,
 }
@@ -48,12 +48,12 @@ impl Follower {
         Some(way)
     }
 
-    fn traffic_of(&mut self, id: NodeId) -> &mut Traffic {
+    fn traffic_of(&mut self, id: NodeId, message: &Message) -> &mut Traffic {
         let index = id.0 as usize;
         if self.traffic.len() <= index {
-            self.traffic.resize(index + 1, Traffic::default());
+            self.traffic.resize(index + 1, Default::default());
         }
-        &mut self.traffic[index]
+        &mut self.traffic[index][usize::from(!is_awaited(message))]
     }
 
     pub(super) fn observe(&mut self, record: &Record, world: &World) {
@@ -62,11 +62,11 @@ impl Follower {
             RecordKind::Served { .. } => None,
             RecordKind::Lost { to, message, why } => {
                 let is_refused = matches!(why, DropReason::Recalled | DropReason::Full | DropReason::Shed);
-                self.traffic_of(*to).lost += u64::from(!is_refused && is_awaited(message));
+                self.traffic_of(*to, message).lost += u64::from(!is_refused);
                 Some(message)
             }
             RecordKind::Arrived { message, .. } => {
-                self.traffic_of(record.node).arrived += u64::from(is_awaited(message));
+                self.traffic_of(record.node, message).arrived += 1;
                 Some(message)
             }
             RecordKind::Sent { message, .. } => Some(message),

@@ -68,6 +68,8 @@ pub(super) struct Way {
     is_failing: bool,
     /// The latest record of a leg that has been given up.
     stray: RecordId,
+    /// The number of times that a protocol's node has refused it.
+    refusals: u32,
     /// The fate of its latest failed attempt.
     pub failure: Option<Fate>,
 }
@@ -88,7 +90,17 @@ impl Way {
 
     pub fn new(client: NodeId, handler: RecordId, now: Time) -> Way {
         let (legs, waits) = (Vec::new(), Vec::new());
-        Way { client, legs, waits, charged_until: now, handler, is_failing: false, stray: RecordId(0), failure: None }
+        Way {
+            client,
+            legs,
+            waits,
+            charged_until: now,
+            handler,
+            is_failing: false,
+            refusals: 0,
+            stray: RecordId(0),
+            failure: None,
+        }
     }
 
     fn charge(&mut self, fate: Fate, until: Time) {
@@ -123,15 +135,18 @@ impl Way {
         }
         match outage(world, [leg.from, leg.to]) {
             Some(fate) if fate.place == leg.to => fate,
-            _ if leg.to == self.client && leg.fate.reason == Reason::NoReply => self.unsent(world),
+            _ if leg.to == self.client && leg.fate.reason == Reason::NoReply => self.unsent(world, blame),
             _ => leg.fate,
         }
     }
 
     /// Returns why the request waits at its client. After a failed attempt, it waits to be sent again.
-    fn unsent(&self, world: &World) -> Fate {
+    fn unsent(&self, world: &World, blame: &Blame) -> Fate {
         let fate = of_unsent(world, self.client, Reason::Unsent);
-        if fate.reason == Reason::Unsent { self.failure.unwrap_or(fate) } else { fate }
+        if fate.reason != Reason::Unsent {
+            return fate;
+        }
+        self.failure.or_else(|| blame.behind_silence(world, self.client, self.charged_until)).unwrap_or(fate)
     }
 
     /// Returns the fate of the leg that best explains why nothing moves.
@@ -163,7 +178,7 @@ impl Way {
         }
         // A request that lacks several replicas counts for any one of them, so that the table names them all.
         let index = (Digest::of(&self.charged_until.0) % best.len().max(1) as u64) as usize;
-        best.get(index).copied().unwrap_or_else(|| self.unsent(world))
+        best.get(index).copied().unwrap_or_else(|| self.unsent(world, blame))
     }
 
     /// Notes that a node's handler works on the request. Returns `false` if it works on a leg that has been given up.
@@ -243,9 +258,10 @@ impl Way {
     /// Notes a failure that starts at a callee.
     fn refuse(&mut self, call: [NodeId; 2], message: &Message, Step { world, blame, .. }: Step) {
         let Message::Request(reply) = message else {
+            self.refusals += 1;
             // A follower that redirects a client is not why the leader is missing.
             if !self.failure.is_some_and(|fate| fate.reason.is_outage()) {
-                self.failure = Some(at_callee(world, call, Reason::Refused("refused")));
+                self.failure = Some(blame.of_refusal(world, call));
             }
             return;
         };
@@ -316,10 +332,11 @@ impl Way {
         let longest = self.longest_wait(None);
         let RequestOutcome::Failed(label) = outcome else { return longest };
         // A coordinator that gives up may end the request in a later step than its timeout.
-        let own = if longest.reason.is_outage() { longest } else { Fate::new(self.client, Reason::Refused(label)) };
+        let own = if longest.reason.is_outage() { longest } else { Fate::new(self.client, Reason::Unexplained(label)) };
         let fate = self.failure.unwrap_or(own);
         // A client that times out has its own word for that, not for the refusal.
-        let has_word = matches!(fate.reason, Reason::Refused(_)) && !step.is_timer;
+        let has_word =
+            matches!(fate.reason, Reason::Refused(_)) && !step.is_timer && label != FailureReason::TimedOut.label();
         if has_word { Fate { reason: Reason::Refused(label), ..fate } } else { fate }
     }
 
@@ -337,7 +354,7 @@ impl Way {
         }
         // The trips of a request that is refused again and again add up, although the network is well.
         match self.failure {
-            Some(refusal @ Fate { reason: Reason::Refused(_), .. }) if longest.0.reason == Reason::Network => refusal,
+            Some(failure) if longest.0.reason == Reason::Network && self.refusals > 1 => failure,
             _ => longest.0,
         }
     }

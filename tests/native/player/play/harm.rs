@@ -110,3 +110,17 @@ fn only_the_node_that_is_cut_off_can_be_reconnected() {
     };
     assert_eq!(["server-4", "server-2"].map(can_reconnect), [true, false]);
 }
+
+#[test]
+fn the_blame_goes_to_the_node_that_is_out() {
+    for (name, victim, seconds, phrase) in [
+        ("primary-backup", "Manager", 3, "because Manager was down"),
+        ("crdt", "Paris", 3, "without Paris"),
+        ("chat", "server-1", 3, "You killed server-1."),
+    ] {
+        let mut player = open(&format!("1~{name}.view~playground.end"));
+        player.dispatch(direct_actions(&player, Target::Node(node(&player, victim))).remove(0).action);
+        wait(&mut player, Micros::secs(seconds));
+        assert!(text(&player).contains(phrase), "{}", text(&player));
+    }
+}

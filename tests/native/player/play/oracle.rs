@@ -174,6 +174,7 @@ impl Oracle<'_> {
             "no primary",
             "the majority",
             "before sending",
+            "ended them",
             "pooled",
             "no connection",
             "held writes",
@@ -257,6 +258,9 @@ impl Oracle<'_> {
             let has_new_success = self.ended(acted, true).any(|request| request.started > acted);
             self.expect(has_new_success && failures <= successes + 1, "working", text);
         }
+        if state.starts_with("No new") {
+            self.expect(self.ended(acted, true).all(|request| request.started < acted), "no new success", text);
+        }
         if state.contains("keeps working") {
             let [ok, failed] = [true, false].map(|ok| self.ended(since, ok).count());
             let failed_before = self.ended(Time::ZERO, false).count() - failed;
@@ -285,11 +289,10 @@ impl Oracle<'_> {
             self.ended(Time::ZERO, true).filter_map(|request| Some(request.end?.0)).max().unwrap_or_default();
         let received = |nodes: &[NodeId]| {
             self.count(acted, |record| {
-                matches!(&record.what, RecordKind::Arrived { message, .. } if message.form() != MessageRole::Beat)
-                    && nodes.contains(&record.node)
+                matches!(&record.what, RecordKind::Arrived { .. }) && nodes.contains(&record.node)
             }) as f64
         };
-        // A cancellation is no work, and is left out.
+        // Cancellations and heartbeats are left out for a node that has other work.
         let is_received = |shown: f64, nodes: &[NodeId]| (1.0..=received(nodes)).contains(&shown);
         let lost = self.count(since, |record| matches!(record.what, RecordKind::Lost { to, .. } if Some(to) == node));
         let started = self.requests.iter().filter(|request| request.started > acted).count() as f64;
