@@ -9,7 +9,7 @@ mod tracks;
 
 use std::fmt::Write;
 
-use super::output::display_list::{DisplayList, Dot, Mark};
+use super::output::display_list::{DisplayList, Dot};
 use super::output::geometry::Point;
 use super::output::layer::{Anchor, Item, Layer, Outline, Pen, Text};
 use super::output::theme::ColorRole;
@@ -142,10 +142,7 @@ impl SvgWriter {
 
     fn write_item(&mut self, layer: &Layer, item: &Item) {
         match *item {
-            Item::Line { from, to, pen } => {
-                let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(from), Coordinates(to));
-                self.finish_element(None, Some(pen));
-            }
+            Item::Line { from, to, pen } => self.write_line([from, to], pen),
             Item::Curve { from, via, to, pen } => {
                 let _ =
                     write!(self.output, "<path d=\"M{} Q{} {}\"", Coordinates(from), Coordinates(via), Coordinates(to));
@@ -161,6 +158,15 @@ impl SvgWriter {
             }
             Item::Shape { outline, fill, pen } => self.write_shape(layer, outline, fill, pen),
         }
+    }
+
+    fn write_line(&mut self, [from, to]: [Point; 2], pen: Pen) {
+        let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(from), Coordinates(to));
+        self.finish_element(None, Some(pen));
+    }
+
+    fn write_circle(&mut self, at: Point, radius: f32) {
+        let _ = write!(self.output, "<circle cx=\"{}\" cy=\"{}\" r=\"{}\"", Number(at.x), Number(at.y), Number(radius));
     }
 
     fn write_points(&mut self, element: &str, points: &[Point]) {
@@ -184,42 +190,18 @@ impl SvgWriter {
 
     fn write_shape(&mut self, layer: &Layer, outline: Outline, fill: Option<ColorRole>, pen: Option<Pen>) {
         match outline {
-            Outline::Circle { at, radius } => {
-                let _ = write!(
-                    self.output,
-                    "<circle cx=\"{}\" cy=\"{}\" r=\"{}\"",
-                    Number(at.x),
-                    Number(at.y),
-                    Number(radius)
-                );
-            }
+            Outline::Circle { at, radius } => self.write_circle(at, radius),
             Outline::Rect { at, width, height, radius } => {
-                let _ = write!(
-                    self.output,
-                    "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{}\" rx=\"{}\"",
-                    Number(at.x),
-                    Number(at.y),
-                    Number(width),
-                    Number(height),
-                    Number(radius)
-                );
+                let [x, y, w, h, r] = [at.x, at.y, width, height, radius].map(Number);
+                let _ = write!(self.output, "<rect x=\"{x}\" y=\"{y}\" width=\"{w}\" height=\"{h}\" rx=\"{r}\"");
             }
             Outline::Polygon { start, len } => self.write_points("polygon", layer.points_of(start, len)),
             Outline::Cylinder { at, half_width, half_height, lid } => {
-                let (left, right) = (at.x - half_width, at.x + half_width);
-                let (top, bottom) = (at.y - half_height, at.y + half_height);
-                let (rx, ry) = (Number(half_width), Number(lid));
+                let corner = |x: f32, y: f32| Coordinates(Point::new(at.x + x * half_width, at.y + y * half_height));
+                let [a, b, c, d] = [corner(-1.0, -1.0), corner(1.0, -1.0), corner(1.0, 1.0), corner(-1.0, 1.0)];
                 // The lid's front rim also runs clockwise, so that the nonzero fill rule fills it.
-                let _ = write!(
-                    self.output,
-                    "<path d=\"M{} A{rx} {ry} 0 0 1 {} L{} A{rx} {ry} 0 0 1 {} Z M{} A{rx} {ry} 0 0 1 {}\"",
-                    Coordinates(Point::new(left, top)),
-                    Coordinates(Point::new(right, top)),
-                    Coordinates(Point::new(right, bottom)),
-                    Coordinates(Point::new(left, bottom)),
-                    Coordinates(Point::new(right, top)),
-                    Coordinates(Point::new(left, top)),
-                );
+                let arc = format!("A{} {} 0 0 1", Number(half_width), Number(lid));
+                let _ = write!(self.output, "<path d=\"M{a} {arc} {b} L{c} {arc} {d} Z M{b} {arc} {a}\"");
             }
         }
         self.finish_element(fill, pen);
@@ -231,14 +213,9 @@ impl SvgWriter {
             Anchor::Middle => "middle",
             Anchor::End => "end",
         };
-        let _ = write!(
-            self.output,
-            "<text x=\"{}\" y=\"{}\" font-size=\"{}\" text-anchor=\"{anchor}\" fill=\"{}\"",
-            Number(text.at.x),
-            Number(text.at.y),
-            Number(text.size),
-            self.palette.css(text.ink)
-        );
+        let [x, y, size] = [text.at.x, text.at.y, text.size].map(Number);
+        let _ = write!(self.output, "<text x=\"{x}\" y=\"{y}\" font-size=\"{size}\" text-anchor=\"{anchor}\"");
+        let _ = write!(self.output, " fill=\"{}\"", self.palette.css(text.ink));
         if text.weight != 400 {
             let _ = write!(self.output, " font-weight=\"{}\"", text.weight);
         }
@@ -246,11 +223,8 @@ impl SvgWriter {
             let _ = write!(self.output, " opacity=\"{}\"", Number(f32::from(text.alpha) / 255.0));
         }
         if text.halo {
-            let _ = write!(
-                self.output,
-                " stroke=\"{}\" stroke-width=\"3.5\" paint-order=\"stroke\"",
-                self.palette.css(ColorRole::Paper)
-            );
+            self.write_stroke(Pen::new(ColorRole::Paper, 3.5));
+            self.output.push_str(" paint-order=\"stroke\"");
         }
         let _ = writeln!(self.output, ">{}</text>", Escaped(&text.text));
     }
@@ -261,20 +235,11 @@ impl SvgWriter {
             // Three translucent strokes approximate a gradient without a definition for each dot.
             for (fraction, alpha) in [(1.0, 45), (0.66, 60), (0.33, 75)] {
                 let end = at.offset(-dot.dx, -dot.dy, dot.radius + dot.tail * fraction);
-                let pen = Pen::new(dot.ink, dot.radius * 0.7).alpha(alpha);
-                let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(at), Coordinates(end));
-                self.finish_element(None, Some(pen));
+                self.write_line([at, end], Pen::new(dot.ink, dot.radius * 0.7).alpha(alpha));
             }
         }
         if dot.arrow {
-            let [tip, left, right] = dot.arrowhead();
-            let _ = write!(
-                self.output,
-                "<polygon points=\"{} {} {}\"",
-                Coordinates(tip),
-                Coordinates(left),
-                Coordinates(right)
-            );
+            self.write_points("polygon", &dot.arrowhead());
             self.finish_element(Some(dot.ink), None);
         }
         let (fill, pen, radius) = if dot.hollow {
@@ -282,19 +247,10 @@ impl SvgWriter {
         } else {
             (dot.ink, None, dot.radius)
         };
-        let _ = write!(self.output, "<circle cx=\"{}\" cy=\"{}\" r=\"{}\"", Number(at.x), Number(at.y), Number(radius));
+        self.write_circle(at, radius);
         self.finish_element(Some(fill), pen);
-        let half = dot.radius * 0.5;
-        let mark_pen = Pen::new(dot.mark_color(), 1.25);
-        if dot.mark != Mark::None {
-            let (left, right) = (Point::new(at.x - half, at.y), Point::new(at.x + half, at.y));
-            let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(left), Coordinates(right));
-            self.finish_element(None, Some(mark_pen));
-        }
-        if dot.mark == Mark::Plus {
-            let (top, bottom) = (Point::new(at.x, at.y - half), Point::new(at.x, at.y + half));
-            let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(top), Coordinates(bottom));
-            self.finish_element(None, Some(mark_pen));
+        for line in dot.mark_lines() {
+            self.write_line(line, Pen::new(dot.mark_color(), 1.25));
         }
     }
 }
@@ -310,7 +266,7 @@ impl std::fmt::Display for Coordinates {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scene::Theme;
+    use crate::scene::{Mark, Theme};
 
     #[test]
     fn a_mark_contrasts_with_the_fill_of_its_dot() {

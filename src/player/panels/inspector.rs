@@ -10,7 +10,7 @@ use crate::sim::{
     format_time,
 };
 use crate::trace::clocks::Clocks;
-use crate::trace::{Log, describe_record};
+use crate::trace::{Log, describe_field, describe_record};
 
 use super::activity;
 use super::charts::ChartModel;
@@ -92,6 +92,20 @@ pub fn inspector(player: &Player, target: Target) -> Option<InspectorModel> {
     }
 }
 
+type Lines = Vec<(String, String)>;
+
+/// Returns the parts that every target has.
+fn base(player: &Player, target: Target, names: [&str; 2], state: (String, bool), lines: Lines) -> InspectorModel {
+    let ([title, kind], (state, well)) = (names.map(str::to_owned), state);
+    let (wired, log, kept, more, charts, fields, family) = Default::default();
+    let entries = menu(player, target);
+    InspectorModel { target, title, kind, family, state, well, lines, wired, log, kept, more, charts, fields, entries }
+}
+
+fn field_lines(fields: Vec<(&'static str, String)>, world: &World) -> Lines {
+    fields.into_iter().map(|(name, value)| (name.to_owned(), describe_field(name, &value, world))).collect()
+}
+
 fn format_age(now: Time, then: Time) -> String {
     tr!("{} s ago", fixed(now.since(then).seconds(), 1))
 }
@@ -121,7 +135,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
     if let Some(purpose) = (health_of(node.kind).purpose)(&Census::new(world, node)) {
         lines.push(("in the system".to_owned(), purpose));
     }
-    let is_fault_free = faults.is_empty();
+    let is_well = node.status == Status::Up && appearance.ready && !node.is_slowed() && faults.is_empty();
     lines.extend(faults);
     let serving = node.serving().count().min(node.machine.cores as usize);
     lines.push(("cores".to_owned(), tr!("{serving} of {} busy", node.machine.cores)));
@@ -129,12 +143,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
         lines.push(("blocked threads".to_owned(), node.blocked.to_string()));
     }
     lines.push(("queue".to_owned(), tr!("{} of {}", node.queue_len(), node.machine.inbox)));
-    lines.extend(
-        appearance
-            .lines
-            .into_iter()
-            .map(|(name, value)| (name.to_owned(), crate::trace::describe_field(name, &value, world))),
-    );
+    lines.extend(field_lines(appearance.lines, world));
     for timer in node.timers().iter().take(4) {
         let remaining = if timer.due > now { timer.due.since(now) } else { Micros::ZERO };
         lines.push((tr!("timer: {}", timer.name), tr!("{} s left", fixed(remaining.seconds(), 2))));
@@ -144,20 +153,14 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
         |field: &&Field| !matches!((field.kind)(), FieldKind::Script | FieldKind::Law | FieldKind::Shares);
     let field = |field: &Field| Some(setting_model(info, field, node.get(field.name)?));
     Some(InspectorModel {
-        target: Target::Node(id),
-        title: node.name.to_string(),
-        kind: info.title.to_owned(),
         family: Some(info.family),
-        well: node.status == Status::Up && appearance.ready && !node.is_slowed() && is_fault_free,
-        state,
-        lines,
         wired: node.links.iter().take(MAX_LISTED_LINKS).map(|link| link_item(world, id, link)).collect(),
         log: appearance.log.into_iter().map(|cell| NodeLogEntry { text: cell.text, settled: cell.settled }).collect(),
         kept: items,
         more: omitted,
         charts: activity::node_charts(player, id),
         fields: info.fields().iter().filter(is_editable).filter_map(field).collect(),
-        entries: menu(player, Target::Node(id)),
+        ..base(player, Target::Node(id), [&node.name, info.title], (state, is_well), lines)
     })
 }
 
@@ -216,22 +219,10 @@ fn link_inspector(player: &Player, world: &World, a: NodeId, b: NodeId) -> Optio
     if lines.is_empty() {
         return None;
     }
-    let (state, is_healthy) = link_state(world, a, b);
     Some(InspectorModel {
-        target: Target::Link(a, b),
-        title: link_title(world, a, b),
-        kind: "link".to_owned(),
-        family: None,
-        well: is_healthy,
-        state,
-        lines,
         wired: [a, b].map(|id| RelatedItem { told: world.name(id).to_owned(), target: Target::Node(id) }).into(),
-        log: Vec::new(),
-        kept: Vec::new(),
-        more: 0,
         charts: activity::link_charts(player, a, b),
-        fields: Vec::new(),
-        entries: menu(player, Target::Link(a, b)),
+        ..base(player, Target::Link(a, b), [&link_title(world, a, b), "link"], link_state(world, a, b), lines)
     })
 }
 
@@ -297,39 +288,20 @@ fn message_inspector(player: &Player, world: &World, record: RecordId) -> Option
             (message.clone(), sent.node, to, sent.at, due)
         }
     };
-    let (state, is_healthy) = message_state(log, world, record, to);
     let mut lines = vec![
         ("from".to_owned(), world.name(from).to_owned()),
         ("to".to_owned(), world.name(to).to_owned()),
         ("sent".to_owned(), format_time(sent)),
         ("due".to_owned(), format_time(due)),
     ];
-    lines.extend(
-        message
-            .fields()
-            .into_iter()
-            .map(|(name, value)| (name.to_owned(), crate::trace::describe_field(name, &value, world))),
-    );
+    lines.extend(field_lines(message.fields(), world));
     lines.extend(logical_clock_lines(player, world, record));
     let cause = log.get(record).and_then(|sent| log.get(sent.cause));
     let related =
         cause.map(|cause| RelatedItem { told: describe_record(cause, world), target: origin_target(log, cause) });
-    Some(InspectorModel {
-        target: Target::Flight(record),
-        title: Payload::name(&message).to_owned(),
-        kind: "message".to_owned(),
-        family: Some(message.family()),
-        state,
-        well: is_healthy,
-        lines,
-        wired: related.into_iter().collect(),
-        log: Vec::new(),
-        kept: Vec::new(),
-        more: 0,
-        charts: Vec::new(),
-        fields: Vec::new(),
-        entries: menu(player, Target::Flight(record)),
-    })
+    let state = message_state(log, world, record, to);
+    let base = base(player, Target::Flight(record), [Payload::name(&message), "message"], state, lines);
+    Some(InspectorModel { family: Some(message.family()), wired: related.into_iter().collect(), ..base })
 }
 
 /// Returns the nearest message among a record and its causes, or else the record's node.
@@ -363,9 +335,7 @@ fn is_delivery_or_loss(kind: &RecordKind) -> bool {
 fn inbox_items(node: &Node, world: &World, log: &Log) -> (Vec<InboxItem>, usize) {
     let to_item = |item: MessageView<'_, crate::model::Message>| {
         let since = item.started.unwrap_or(item.arrived);
-        let micros = world.now().since(since).0 as f64;
-        let elapsed =
-            if micros < 1e6 { tr!("{} ms", fixed(micros / 1e3, 1)) } else { format!("{} s", fixed(micros / 1e6, 2)) };
+        let elapsed = crate::views::format_duration(world.now().since(since));
         let sender = world.name(item.from);
         InboxItem {
             name: item.message.name(),

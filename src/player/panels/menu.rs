@@ -25,6 +25,11 @@ pub struct MenuEntry {
 }
 
 impl MenuEntry {
+    /// Creates an enabled entry of the top level.
+    pub(crate) fn new(label: &str, key: Option<char>, action: Action) -> MenuEntry {
+        MenuEntry { group: String::new(), label: label.to_owned(), key, action, idle: None }
+    }
+
     /// Disables an entry that the engine would accept but that would have no effect.
     fn disabled_if(self, is_disabled: bool, reason: &str) -> MenuEntry {
         MenuEntry { idle: self.idle.or_else(|| is_disabled.then(|| reason.to_owned())), ..self }
@@ -85,18 +90,12 @@ pub(crate) fn has_menu_strength(action: &SimAction, world: &World, document: &Do
 }
 
 fn timed_entry((label, action): (String, Action)) -> MenuEntry {
-    MenuEntry { group: String::new(), label, key: None, action, idle: None }
+    MenuEntry::new(&label, None, action)
 }
 
 fn action_entry(world: &World, document: &Document, label: &str, key: char, sim_action: SimAction) -> MenuEntry {
-    let disabled_reason = sim_action.check(document, world).err();
-    MenuEntry {
-        group: String::new(),
-        label: label.to_owned(),
-        key: Some(key),
-        action: Action::Act(sim_action),
-        idle: disabled_reason,
-    }
+    let idle = sim_action.check(document, world).err();
+    MenuEntry { idle, ..MenuEntry::new(label, Some(key), Action::Act(sim_action)) }
 }
 
 /// Moves entries into a submenu.
@@ -128,14 +127,7 @@ fn node_menu(world: &World, document: &Document, id: NodeId) -> Vec<MenuEntry> {
         _ => entry("Normal speed", 's', SimAction::Slow { node: name(), factor: 1.0 }),
     });
     entries.extend(isolation_entries(world, document, node));
-    let connect = Action::Wire(Some(id));
-    entries.push(MenuEntry {
-        group: String::new(),
-        label: "Connect to…".to_owned(),
-        key: Some('w'),
-        action: connect,
-        idle: None,
-    });
+    entries.push(MenuEntry::new("Connect to…", Some('w'), Action::Wire(Some(id))));
     entries.push(entry("Remove", 'x', SimAction::Remove { node: name() }));
     entries.extend(clock_and_disk_entries(world, document, node));
     entries.extend(work_entries(world, document, node));
@@ -360,15 +352,8 @@ fn message_menu(world: &World, document: &Document, RecordId(message): RecordId)
 
 /// Returns the menu of a message that was delivered or lost: seek back to when it was sent.
 fn past_message_menu(player: &Player, record: RecordId) -> Vec<MenuEntry> {
-    let sent = player.timeline().log().get(record).map(|sent| sent.at);
-    let rewind = sent.map(|at| MenuEntry {
-        group: String::new(),
-        label: "Rewind to send time".to_owned(),
-        key: Some('b'),
-        action: Action::Seek(at),
-        idle: None,
-    });
-    rewind.into_iter().collect()
+    let sent = player.timeline().log().get(record);
+    Vec::from_iter(sent.map(|sent| MenuEntry::new("Rewind to send time", Some('b'), Action::Seek(sent.at))))
 }
 
 /// Returns an entry for each layout.
@@ -383,18 +368,9 @@ pub fn layout_menu(player: &Player) -> Vec<MenuEntry> {
         (LayoutKind::Map, "Map of zones"),
     ];
     let layout_entry = |(layout, label): (LayoutKind, &str)| {
-        let disabled_reason = match layout {
-            LayoutKind::Map if !has_zones => Some("this scenario has no zones".to_owned()),
-            _ if player.viewport().is_arranged(layout) => Some("the nodes already have this layout".to_owned()),
-            _ => None,
-        };
-        MenuEntry {
-            group: String::new(),
-            label: label.to_owned(),
-            key: None,
-            action: Action::Arrange(layout),
-            idle: disabled_reason,
-        }
+        MenuEntry::new(label, None, Action::Arrange(layout))
+            .disabled_if(layout == LayoutKind::Map && !has_zones, "this scenario has no zones")
+            .disabled_if(player.viewport().is_arranged(layout), "the nodes already have this layout")
     };
     layouts.map(layout_entry).into()
 }
@@ -439,28 +415,13 @@ fn multi_selection_menu(player: &Player, selected: &[NodeId]) -> Vec<MenuEntry> 
         }
         let disabled_reason = disabled_reason.filter(|_| sim_actions.is_empty());
         let count = if sim_actions.is_empty() { names.len() } else { sim_actions.len() };
-        MenuEntry {
-            group: String::new(),
-            label: tr!("{label} ({count})"),
-            key: Some(key),
-            action: Action::Acts(sim_actions),
-            idle: disabled_reason,
-        }
+        let entry = MenuEntry::new(&tr!("{label} ({count})"), Some(key), Action::Acts(sim_actions));
+        MenuEntry { idle: disabled_reason, ..entry }
     };
-    let plain_entry = |label: &str, key: char, action: Action| MenuEntry {
-        group: String::new(),
-        label: label.to_owned(),
-        key: Some(key),
-        action,
-        idle: None,
-    };
+    let plain_entry = |label: &str, key: char, action: Action| MenuEntry::new(label, Some(key), action);
     let any_has_status =
         |status: Status| selected.iter().any(|id| world.node(*id).is_some_and(|node| node.status == status));
     let partition = SimAction::Partition { sides: vec![names.clone()] };
-    let partition_entry = MenuEntry {
-        idle: partition.check(document, world).err(),
-        ..plain_entry("Partition from the rest", 'c', Action::Act(partition))
-    };
     vec![
         per_node_entry("Kill", 'k', &|node| SimAction::Kill { node, disk: false }),
         per_node_entry("Kill and wipe disk", 'K', &|node| SimAction::Kill { node, disk: true }),
@@ -471,7 +432,7 @@ fn multi_selection_menu(player: &Player, selected: &[NodeId]) -> Vec<MenuEntry> 
         },
         per_node_entry("Slow down ×10", 's', &|node| SimAction::Slow { node, factor: SLOW_FACTOR }),
         per_node_entry("Normal speed", 'S', &|node| SimAction::Slow { node, factor: 1.0 }),
-        partition_entry,
+        action_entry(world, document, "Partition from the rest", 'c', partition),
         per_node_entry("Heal all links", 'C', &|node| SimAction::Rejoin { node }),
         plain_entry("Align in a row", 'a', Action::Choose(SelectionAction::Line { row: true })),
         plain_entry("Align in a column", 'A', Action::Choose(SelectionAction::Line { row: false })),

@@ -159,7 +159,7 @@ fn zone_action(world: &World, node: &Node) -> Option<MenuEntry> {
     } else {
         (tr!("Take {zone} down", zone = title), SimAction::Kill { node: zone, disk: false })
     };
-    Some(MenuEntry { group: String::new(), label, key: None, action: Action::Act(action), idle: None })
+    Some(MenuEntry::new(&label, None, Action::Act(action)))
 }
 
 /// Returns whether a node's own work takes long enough, beside its links' delays, for a slowdown to show.

@@ -26,13 +26,7 @@ pub fn playground_actions(player: &Player, node: Option<NodeId>) -> Vec<MenuEntr
             }
         }
         if action.check(run.document(), &run.world).is_ok() {
-            entries.push(MenuEntry {
-                group: String::new(),
-                label: own.label.clone(),
-                key: None,
-                action: Action::Act(action),
-                idle: None,
-            });
+            entries.push(MenuEntry::new(&own.label, None, Action::Act(action)));
         }
     }
     entries

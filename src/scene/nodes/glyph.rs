@@ -1,5 +1,6 @@
 //! The outlines of nodes: a rounded square for a client and a circle for anything else. An icon inside shows the kind.
 
+use crate::model::state::point_on_circle;
 use crate::model::{Family, Glyph, find_kind};
 
 use crate::scene::output::geometry::{Point, length};
@@ -84,19 +85,11 @@ pub(in crate::scene) fn draw_card(
 
 /// Draws a five-pointed star.
 pub fn draw_star(layer: &mut Layer, at: Point, radius: f32) {
-    // Corners of a pentagon and of the one inside it, from twelve o'clock, clockwise.
-    const CORNERS: [(f32, f32); 10] = [
-        (0.0, -1.0),
-        (0.224_514, -0.309_017),
-        (0.951_057, -0.309_017),
-        (0.363_271, 0.118_034),
-        (0.587_785, 0.809_017),
-        (0.0, 0.381_966),
-        (-0.587_785, 0.809_017),
-        (-0.363_271, 0.118_034),
-        (-0.951_057, -0.309_017),
-        (-0.224_514, -0.309_017),
-    ];
-    let points = CORNERS.iter().map(|(x, y)| Point::new(at.x + x * radius, at.y + y * radius));
+    // The radius of the inner corners of a pentagram, relative to that of its tips.
+    const INNER: f32 = 0.381_966;
+    let points = (0..10_u8).map(|corner| {
+        let (x, y) = point_on_circle(f32::from(corner) / 10.0);
+        at.offset(x, y, if corner.is_multiple_of(2) { radius } else { radius * INNER })
+    });
     layer.polygon(points, Some(ColorRole::Star), Some(Pen::new(ColorRole::StarEdge, 1.25)));
 }

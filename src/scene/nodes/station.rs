@@ -377,9 +377,8 @@ impl<'a> Station<'a> {
                 Some(ColorRole::WarnText),
                 None,
             );
-            let label =
-                Text::label(corner.offset(3.0, radius + 4.2, 1.0), format!("+{}", waiting - shown), ColorRole::Paper);
-            list.live.texts.push(Text { weight: 600, anchor: Anchor::Start, halo: false, ..label });
+            let (font, rest) = (Font::PLAIN.bold().color(ColorRole::Paper), format!("+{}", waiting - shown));
+            font.write(&mut list.live, corner.x + 3.0, corner.y + radius + 4.2, &rest);
         }
         let last_place = if shown < waiting { shown } else { self.slots } as f32 - 1.0;
         let moves_up = scene.narration.is_exact && self.node.machine.discipline == Discipline::Fifo;

@@ -51,6 +51,13 @@ impl Dot {
         if self.hollow { self.ink } else { ColorRole::Paper }
     }
 
+    /// Returns the strokes of its minus or plus sign.
+    pub(crate) fn mark_lines(&self) -> impl Iterator<Item = [Point; 2]> {
+        let (at, half) = (Point::new(self.x, self.y), self.radius * 0.5);
+        let lines = [(1.0, 0.0), (0.0, 1.0)].map(|(dx, dy)| [at.offset(dx, dy, -half), at.offset(dx, dy, half)]);
+        lines.into_iter().take(usize::from(self.mark != Mark::None) + usize::from(self.mark == Mark::Plus))
+    }
+
     /// Returns the corners of the arrowhead, tip first.
     pub fn arrowhead(&self) -> [Point; 3] {
         let at = Point::new(self.x, self.y);

@@ -10,7 +10,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
 use crate::scene::svg::FONTS;
-use crate::scene::{Anchor, ColorRole, Dash, Dot, Item, Layer, Mark, Outline, Pen, Point, Text, Theme};
+use crate::scene::{Anchor, ColorRole, Dash, Dot, Item, Layer, Outline, Pen, Point, Text, Theme};
 use crate::sim::fixed;
 use crate::ui::i18n::Language;
 
@@ -112,13 +112,7 @@ impl Brush {
     pub fn draw_layer(&mut self, layer: &Layer) {
         for item in &layer.items {
             match *item {
-                Item::Line { from, to, pen } => {
-                    self.set_pen(pen);
-                    self.cx.begin_path();
-                    self.move_to(from);
-                    self.line_to(to);
-                    self.cx.stroke();
-                }
+                Item::Line { from, to, pen } => self.draw_polyline(&[from, to], pen),
                 Item::Curve { from, via, to, pen } => {
                     self.set_pen(pen);
                     self.cx.begin_path();
@@ -126,12 +120,7 @@ impl Brush {
                     self.cx.quadratic_curve_to(f64::from(via.x), f64::from(via.y), f64::from(to.x), f64::from(to.y));
                     self.cx.stroke();
                 }
-                Item::Polyline { start, len, pen } => {
-                    self.set_pen(pen);
-                    self.cx.begin_path();
-                    layer.points_of(start, len).iter().for_each(|point| self.line_to(*point));
-                    self.cx.stroke();
-                }
+                Item::Polyline { start, len, pen } => self.draw_polyline(layer.points_of(start, len), pen),
                 Item::Shape { outline, fill, pen } => self.draw_shape(outline, &layer.points, fill, pen),
                 Item::Arc { at, radius, turn, pen } => {
                     self.set_pen(pen);
@@ -147,6 +136,13 @@ impl Brush {
             self.draw_text(text);
         }
         self.set_alpha(255);
+    }
+
+    fn draw_polyline(&mut self, points: &[Point], pen: Pen) {
+        self.set_pen(pen);
+        self.cx.begin_path();
+        points.iter().for_each(|point| self.line_to(*point));
+        self.cx.stroke();
     }
 
     fn move_to(&self, at: Point) {
@@ -190,9 +186,7 @@ impl Brush {
             }
             Outline::Polygon { start, len } => {
                 let corners = points.get(start as usize..(start + len) as usize).unwrap_or_default();
-                for (index, corner) in corners.iter().enumerate() {
-                    if index == 0 { self.move_to(*corner) } else { self.line_to(*corner) }
-                }
+                corners.iter().for_each(|corner| self.line_to(*corner));
                 self.cx.close_path();
             }
             Outline::Cylinder { at, half_width, half_height, lid } => {
@@ -289,29 +283,12 @@ impl Brush {
 
     fn draw_symbols(&mut self, dots: &[Dot]) {
         self.set_alpha(255);
-        for dot in dots.iter().filter(|dot| dot.mark != Mark::None || dot.arrow) {
-            let at = Point::new(dot.x, dot.y);
+        for dot in dots {
             if dot.arrow {
-                self.set_fill(dot.ink);
-                let tip = at.offset(dot.dx, dot.dy, dot.radius + 7.0);
-                let base = at.offset(dot.dx, dot.dy, dot.radius + 2.0);
-                self.cx.begin_path();
-                self.move_to(tip);
-                self.line_to(base.offset(-dot.dy, dot.dx, 3.2));
-                self.line_to(base.offset(-dot.dy, dot.dx, -3.2));
-                self.cx.fill();
+                self.draw_shape(Outline::Polygon { start: 0, len: 3 }, &dot.arrowhead(), Some(dot.ink), None);
             }
-            if dot.mark != Mark::None {
-                self.set_pen(Pen::new(dot.mark_color(), 1.4));
-                let half = dot.radius * 0.5;
-                self.cx.begin_path();
-                self.move_to(Point::new(at.x - half, at.y));
-                self.line_to(Point::new(at.x + half, at.y));
-                if dot.mark == Mark::Plus {
-                    self.move_to(Point::new(at.x, at.y - half));
-                    self.line_to(Point::new(at.x, at.y + half));
-                }
-                self.cx.stroke();
+            for line in dot.mark_lines() {
+                self.draw_polyline(&line, Pen::new(dot.mark_color(), 1.4));
             }
         }
     }

@@ -246,16 +246,11 @@ pub(super) fn draw_track(painter: &mut PanelPainter, bar: &Bar, track: Rect) {
     painter.rect(track, 3.0, Some(ColorRole::Faint), None);
     if bar.range != (0.0, 0.0) {
         let left = x(bar.range.0).min(track.right() - 2.0);
-        painter.rect(
-            track.slice_x(left, x(bar.range.1).max(left + 2.0)),
-            3.0,
-            Some(ColorRole::from_hue(bar.hue)),
-            None,
-        );
+        let filled = track.slice_x(left, x(bar.range.1).max(left + 2.0));
+        painter.rect(filled, 3.0, Some(ColorRole::from_hue(bar.hue)), None);
     }
     if let Some(mark) = bar.threshold.map(x) {
-        let ends = (Point::new(mark, track.y - 2.5), Point::new(mark, track.bottom() + 2.5));
-        painter.layer.line(ends.0, ends.1, Pen::new(ColorRole::Text, 1.5));
+        painter.layer.vertical(mark, (track.y - 2.5, track.bottom() + 2.5), Pen::new(ColorRole::Text, 1.5));
     }
 }
 

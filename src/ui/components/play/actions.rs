@@ -187,7 +187,7 @@ fn step_actions(player: &Player, target: Target) -> Vec<MenuEntry> {
     {
         entries.retain(|entry| entry.label != own.label);
         let action = Action::Guide(GuideAction::Act);
-        entries.insert(0, MenuEntry { group: String::new(), label: own.label.clone(), key: None, action, idle: None });
+        entries.insert(0, MenuEntry::new(&own.label, None, action));
     }
     entries
 }
