@@ -20,6 +20,8 @@ pub(super) struct Reading {
     /// Whether every node that starts requests is out, and whether every node is.
     pub has_no_clients: bool,
     pub has_no_nodes: bool,
+    /// The nodes that do not work, also for the lack of a neighbor.
+    pub idle_nodes: Vec<NodeId>,
     has_stuck_requests: bool,
     min_success: f64,
 }
@@ -38,6 +40,7 @@ impl Reading {
             traffic: run.ledger.follower().traffic.clone(),
             indicators: run.indicators.series.iter().map(|(meter, _)| meter.total).collect(),
             figures: Health::all_figures(timeline),
+            idle_nodes: run.world.nodes().filter(|(_, node)| !is_working(node)).map(|(id, _)| id).collect(),
             has_no_nodes: !run.world.nodes().any(|(_, node)| is_working(node)),
             has_no_clients: !workloads.is_empty()
                 && !running.any(|(_, node)| workloads.iter().any(|own| own.client == node.kind)),

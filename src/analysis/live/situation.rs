@@ -349,6 +349,7 @@ impl Moments<'_> {
         // A level without a healthy range is never bad, but it may be all that a system has.
         if let Some((meter, _)) = run.indicators.series.first()
             && matches!(meter.indicator.signal, Signal::Gauge(..))
+            && !now.has_no_nodes
             && now.figure(meter.indicator).is_some_and(|figure| !figure.now.is_bad)
         {
             facts.extend(self.level(meter.indicator, gesture));
@@ -375,7 +376,7 @@ impl Moments<'_> {
         }
     }
 
-    /// Returns the outage that the user has just caused if the system is well, and otherwise the one with the most losses.
+    /// Returns the outage that the user has just caused if the system is well, and otherwise the new one with the most losses.
     fn main_outage(&self, subject: Option<NodeId>) -> Option<Outage> {
         let is_healthy = self.now.is_healthy();
         // It would read as the reason for a harm that another action has done.
@@ -383,7 +384,9 @@ impl Moments<'_> {
             return None;
         }
         let out = self.out.iter().filter_map(|id| Some(self.outage(*id, self.run.world.node(*id)?)));
-        out.max_by_key(|own| (is_healthy && Some(own.node) == subject, own.lost + own.held))
+        // The system was healthy in spite of the nodes that were already out.
+        let is_new = |own: &Outage| !self.start.idle_nodes.contains(&own.node);
+        out.max_by_key(|own| (is_healthy && Some(own.node) == subject, is_new(own), own.lost + own.held))
     }
 
     fn received(&self, id: NodeId) -> u64 {

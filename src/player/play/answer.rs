@@ -212,14 +212,19 @@ pub(super) fn explain(situation: &Situation, note: Option<String>, timeline: &Ti
         counts.partition(|fact| matches!(fact, Fact::Outage(_) | Fact::NoClient(_)) && !situation.harms.is_empty());
     sentences.extend(losses.into_iter().map(describe).chain(note).chain(harms).chain(others.into_iter().map(describe)));
     sentences.truncate(MAX_REASONS);
-    sentences.extend(margin(&timeline.run().world, situation.subject));
+    sentences.extend(margin(&timeline.run().world, situation));
     sentences
 }
 
-/// Says how many more nodes can fail in a group that has lost some and needs a quorum. That of `subject` comes first.
-fn margin(world: &World, subject: Option<NodeId>) -> Option<String> {
-    let nodes = subject.and_then(|id| world.node(id)).into_iter().chain(world.nodes().map(|(_, node)| node));
-    nodes.filter(|node| !is_working(node)).find_map(|node| (health_of(node.kind).margin)(&Census::new(world, node)))
+/// Says how many more nodes can fail in a group that has lost some and needs a quorum. The user's target comes first.
+fn margin(world: &World, situation: &Situation) -> Option<String> {
+    let subject = situation.subject.and_then(|id| world.node(id));
+    let out = subject.into_iter().chain(world.nodes().map(|(_, node)| node)).filter(|node| !is_working(node));
+    // A system that has stopped has no margin, although a lost majority is its reason.
+    let is_stopped = matches!(situation.state, State::Stalled | State::Stopped);
+    let mut groups =
+        out.map(|node| Census::new(world, node)).filter(|own| !is_stopped || 2 * own.working <= own.members);
+    groups.find_map(|census| (health_of(census.node.kind).margin)(&census))
 }
 
 pub(super) fn sentence(clause: &str) -> String {

@@ -259,7 +259,8 @@ impl Oracle<'_> {
             self.expect(has_new_success && failures <= successes + 1, "working", text);
         }
         if state.starts_with("No new") {
-            self.expect(self.ended(acted, true).all(|request| request.started < acted), "no new success", text);
+            let are_all_old = self.ended(acted, true).all(|request| request.started < acted);
+            self.expect(are_all_old, "no new success", text);
         }
         if state.contains("keeps working") {
             let [ok, failed] = [true, false].map(|ok| self.ended(since, ok).count());
