@@ -89,7 +89,7 @@ impl MixEntry {
         let is_write = [READ, WRITE].contains(&&*name).then_some(&*name == WRITE);
         let mut entry = MixEntry { name, percent: None, is_write };
         for word in words {
-            let percent = word.strip_suffix('%').and_then(|number| number.parse().ok());
+            let percent = word.strip_suffix('%').and_then(crate::sim::read_number);
             match percent.filter(|percent| (0.0..=100.0).contains(percent)) {
                 Some(percent) => entry.percent = Some(percent),
                 None if word == READ || word == WRITE => entry.is_write = Some(word == WRITE),

@@ -25,8 +25,22 @@ fn mul_wide_by_halves(a: u64, b: u64) -> (u64, u64) {
 }
 
 /// Parses a finite decimal number with an optional sign and exponent. Rejects `inf`, `NaN` and overflow.
+///
+/// It uses serde_json's parser, which rounds exactly too. Use it in place of `str::parse`, whose tables would add a second
+/// parser to the download.
 pub fn read(text: &str) -> Option<f64> {
-    text.parse().ok().filter(|number: &f64| number.is_finite())
+    let sign = if text.starts_with('-') { "-" } else { "" };
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let (mantissa, exponent) = unsigned.split_once(['e', 'E']).unwrap_or((unsigned, "0"));
+    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let parts = [whole, fraction, exponent.strip_prefix(['+', '-']).unwrap_or(exponent)];
+    if whole.len() + fraction.len() == 0 || !parts.iter().all(|part| part.bytes().all(|byte| byte.is_ascii_digit())) {
+        return None;
+    }
+    // JSON needs a digit on each side of the point, and allows no leading zero.
+    let whole = whole.trim_start_matches('0');
+    let whole = if whole.is_empty() { "0" } else { whole };
+    serde_json::from_str(&format!("{sign}{whole}.{fraction}0e{exponent}")).ok()
 }
 
 /// Parses a whole number, which may be written as `3`, `3.0` or `3e0`. Only the first form may reach 2⁵³, from where a
@@ -80,6 +94,26 @@ pub fn fixed(number: f64, places: u32) -> String {
 mod tests {
     use super::super::{RngPurpose, RngStream};
     use super::*;
+
+    #[test]
+    fn numbers_are_read_as_the_standard_library_reads_them() {
+        let mut texts = Vec::from_iter(
+            "0 -0 +1 007 .5 5. . - +-1 1e 1e+ 1E3 1e-400 1e400 0e99999999999 1e-99999999999 1.2.3 1e1.5 0x10 inf NaN e5 1_0 \
+             9007199254740993 2.4703282292062328e-324 1.7976931348623158e308 1.00000000000000011102230246251565404236316680908203125"
+                .split(' ')
+                .chain(["", " 1", "1 ", "1e5 "])
+                .map(str::to_owned),
+        );
+        let mut rng = crate::sim::RngStream::new(1, crate::sim::RngPurpose::Faults);
+        for _ in 0..2_000 {
+            let number = f64::from_bits(rng.below(u64::MAX));
+            texts.extend([format!("{number}"), format!("{number:e}"), format!("{number:.25e}")]);
+        }
+        for text in texts {
+            let expected = text.parse().ok().filter(|number: &f64| number.is_finite());
+            assert_eq!(read(&text).map(f64::to_bits), expected.map(f64::to_bits), "{text}");
+        }
+    }
 
     #[test]
     fn mul_wide_by_halves_matches_u128() {

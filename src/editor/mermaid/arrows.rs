@@ -141,5 +141,5 @@ fn type_name(path: &str) -> Option<String> {
 fn share(label: &str) -> Option<f64> {
     let before = label.split_once('%')?.0.trim_end();
     let number = &before[before.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.').len()..];
-    number.parse::<f64>().ok().filter(|percent| *percent <= 100.0).map(|percent| percent / 100.0)
+    crate::sim::read_number(number).filter(|percent| *percent <= 100.0).map(|percent| percent / 100.0)
 }

@@ -134,8 +134,8 @@ pub fn TextField(TextFieldProps { id, label, value, onchange }: &TextFieldProps)
 
 fn parse_seconds(text: &str) -> Result<Time, String> {
     let text = text.trim();
-    match text.replace(',', ".").trim_end_matches([' ', 's']).parse::<f64>() {
-        Ok(seconds) if (0.0..MAX_SECONDS).contains(&seconds) => Ok(Time((seconds * 1e6 + 0.5) as u64)),
+    match crate::sim::read_number(text.replace(',', ".").trim_end_matches([' ', 's'])) {
+        Some(seconds) if (0.0..MAX_SECONDS).contains(&seconds) => Ok(Time((seconds * 1e6 + 0.5) as u64)),
         _ => Err(tr!("“{text}” is not a valid time. Enter simulated seconds, such as 12.5.")),
     }
 }
