@@ -184,6 +184,15 @@ impl Evidence<'_> {
         if own.iter().any(|(fate, _)| fate.reason.is_outage() && fate.reason != Reason::LostCalls) {
             own.retain(|(fate, _)| fate.reason != Reason::LostCalls);
         }
+        // Threads that hang on a troubled callee cause a queue, whichever callee they wait for when a request meets it.
+        let blocked = ranked(&own, &|fate| Some(fate.guard.filter(|(guard, _)| *guard == Guard::Threads)?.1));
+        for (group, behind) in blocked {
+            let is_queued = |fate: &Fate| fate.awaited.is_some() && self.world.group_index(fate.place) == Some(group);
+            let queued: f64 = own.iter().filter(|(fate, _)| is_queued(fate)).map(|(_, amount)| amount).sum();
+            if behind >= MIN_NAMED_SHARE * queued {
+                own.retain(|(fate, _)| !is_queued(fate));
+            }
+        }
         let mut added = own.clone();
         for (fate, amount) in self.reference.map(|reference| shares(reference, harm, &self.span)).unwrap_or_default() {
             added.push((fate, -amount));

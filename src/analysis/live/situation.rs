@@ -36,6 +36,14 @@ pub(crate) enum State {
     Abnormal(&'static Indicator, String),
 }
 
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Tense {
+    /// It had ended before the latest action.
+    Earlier,
+    Over,
+    Ongoing,
+}
+
 /// Something that was counted, or read from the nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Fact {
@@ -48,7 +56,7 @@ pub(crate) enum Fact {
     Problem {
         clause: &'static str,
         duration: Micros,
-        goes_on: bool,
+        tense: Tense,
     },
     /// An indicator has counted so many errors.
     Errors(&'static Indicator, u64),
@@ -282,7 +290,7 @@ impl Moments<'_> {
         } else {
             facts.extend(self.standstill().map(Fact::Standstill));
         }
-        for ((meter, _), earlier) in run.indicators.series.iter().zip(&start.indicators) {
+        for (index, ((meter, _), earlier)) in run.indicators.series.iter().zip(&start.indicators).enumerate() {
             let level = meter.total.since(*earlier);
             if matches!(meter.indicator.signal, Signal::Errors(_)) && level.count > 0 {
                 facts.push(Fact::Errors(meter.indicator, level.count));
@@ -292,8 +300,13 @@ impl Moments<'_> {
                 && let Some(problem) = meter.problem
             {
                 let duration = Micros(run.ledger.recent().grid.start_of(abnormal as usize).0);
-                let goes_on = now.figure(meter.indicator).is_some_and(|figure| figure.now.is_bad);
-                facts.push(Fact::Problem { clause: problem, duration, goes_on });
+                let latest = meter.total.since(self.gesture.indicators.get(index).copied().unwrap_or_default());
+                let tense = match now.figure(meter.indicator) {
+                    Some(figure) if figure.now.is_bad => Tense::Ongoing,
+                    _ if latest.count as f64 > latest.sum => Tense::Over,
+                    _ => Tense::Earlier,
+                };
+                facts.push(Fact::Problem { clause: problem, duration, tense });
             }
         }
         for figure in now.figures.iter().filter(|figure| figure.now.is_bad) {

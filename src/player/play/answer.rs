@@ -1,7 +1,7 @@
 //! Words the answer to an action: the state of the system, why it is so, and its margin. A part without evidence is left out.
 
 use crate::analysis::Symptom;
-use crate::analysis::live::{Fact, Outage, Situation, State};
+use crate::analysis::live::{Fact, Outage, Situation, State, Tense};
 use crate::model::World;
 use crate::model::state::{Census, Indicator, Signal, format_duration, format_number, health_of, is_working};
 use crate::player::Player;
@@ -248,10 +248,11 @@ fn describe_fact(fact: &Fact, situation: &Situation, timeline: &Timeline) -> Str
         Fact::NoClients => tr!("No {request} can start."),
         Fact::NoClient(id) => tr!("{} starts no {requests} now.", world.name(id)),
         Fact::Standstill(duration) => tr!("No {request} has succeeded for {}.", format_duration(duration)),
-        Fact::Problem { clause, duration, goes_on: true } => {
-            sentence(&tr!("{clause} for about {} so far", format_duration(duration)))
-        }
-        Fact::Problem { clause, duration, .. } => sentence(&tr!("{clause} for about {}", format_duration(duration))),
+        Fact::Problem { clause, duration, tense } => sentence(&match tense {
+            Tense::Earlier => tr!("before that, {clause} for about {}", format_duration(duration)),
+            Tense::Over => tr!("{clause} for about {}", format_duration(duration)),
+            Tense::Ongoing => tr!("{clause} for about {} so far", format_duration(duration)),
+        }),
         Fact::Errors(indicator, count) => {
             sentence(&tr!("{errors} so far: {count}", errors = indicator.title.trim_end_matches(" per second")))
         }

@@ -89,7 +89,9 @@ fn add_label(world: &World, template: u32) -> String {
 /// Returns whether a node has lost a link other than those to neighbors that are cut off from everything.
 fn has_own_cut(world: &World, node: &Node) -> bool {
     let is_cut_off = |node: &Node| node.links.iter().all(|link| link.cut);
-    is_cut_off(node) || node.links.iter().any(|link| link.cut && !world.node(link.to).is_some_and(is_cut_off))
+    // Of two nodes without any link, the one with fewer has only lost its last neighbor.
+    let is_cause = |other: &Node| is_cut_off(other) && (!is_cut_off(node) || other.links.len() > node.links.len());
+    node.links.iter().any(|link| link.cut && !world.node(link.to).is_some_and(is_cause))
 }
 
 /// Returns the entries of a target's menu that a click offers. A repair comes before a fault.

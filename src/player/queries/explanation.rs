@@ -296,6 +296,7 @@ fn ending(incident: &Incident, explanation: &Explanation, document: &Document) -
         if incident.needs_all { tr!("“{}”", describe_trigger(trigger, document)) } else { tr!("The cause") };
     let sustainers = match incident.ending.as_ref()? {
         Ending::WithCause if incident.needs_all => return Some(tr!("The incident ended when {cause} did.")),
+        Ending::Never | Ending::BeforeCause if incident.needs_all => return None,
         Ending::BeforeCause => return Some(tr!("The system recovered while the cause was still there.")),
         Ending::WithCause => return Some(tr!("The incident ended when its cause did.")),
         Ending::Never => return Some(tr!("The cause was still there at the end of the run.")),

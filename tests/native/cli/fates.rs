@@ -130,3 +130,9 @@ fn a_report_says_what_it_has_not_explained_or_counted() {
     let output = run_with_stdin(&["compare", "-", "--json", "--seeds", "1"], &design).json();
     assert_says(&output["findings"], &["lost with an erased disk are not counted"]);
 }
+
+#[test]
+fn a_healthy_callee_is_not_blamed_for_the_threads_that_hang_on_another() {
+    let faults = ["--fault", "pause shard-4 at 5s for 22s", "--fault", "kill shard-1 at 12s"];
+    assert_eq!(place(&compare("two-dependencies", &faults))[0], "shard");
+}
