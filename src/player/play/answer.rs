@@ -278,7 +278,7 @@ fn describe_fact(fact: &Fact, situation: &Situation, timeline: &Timeline) -> Str
         Fact::Milestone(ref record) => {
             tr!("At {} s, {}.", fixed(record.at.seconds(), 1), describe_record(record, world))
         }
-        Fact::Received(id, 0) => sentence(&tr!("no work was sent to {name}", name = world.name(id))),
+        Fact::Received(id, 0) => tr!("{} has since received no work.", world.name(id)),
         Fact::Received(id, count) => tr!("{} has since received {}.", world.name(id), messages(count)),
         Fact::Idle(ref reason) => reason.clone(),
         Fact::Rescued(count) => tr!("{} succeeded on a later attempt.", counted(count, noun)),

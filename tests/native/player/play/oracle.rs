@@ -277,7 +277,7 @@ impl Oracle<'_> {
             let has_harm = self.requests.iter().filter(|request| !is_earlier(request)).any(is_harmed);
             let has_loss = self.count(since, |record| matches!(record.what, RecordKind::Lost { .. })) > 0;
             let lacks_client = self.requests.iter().any(|request| self.is_stopped(request.client));
-            self.expect(has_harm || has_loss || lacks_client, "degraded", text);
+            self.expect(has_harm || has_loss || lacks_client || successes == 0, "degraded", text);
         }
     }
 
@@ -310,9 +310,14 @@ impl Oracle<'_> {
         let lost_calls = self.count(since, |record| {
             matches!(&record.what, RecordKind::Lost { to, message, .. } if Some(*to) == node && message.form() == MessageRole::Request)
         });
+        let new_calls = self.count(acted, |record| {
+            let is_call =
+                matches!(&record.what, RecordKind::Arrived { message, .. } if message.form() == MessageRole::Request);
+            is_call && Some(record.node) == node
+        });
         let working = members.iter().filter(|id| !self.is_out(**id)).count() as f64;
         let is_rate = |metric: &str, shown: f64, until: Time| self.has_rate(metric, shown, until);
-        let claims: [(&str, Check); 16] = [
+        let claims: [(&str, Check); 17] = [
             ("starts no", &|_| node.is_some_and(|id| self.is_stopped(id))),
             ("has succeeded for @", &|shown| is_about(shown[0], now.since(last_success).0 as f64)),
             ("can start", &|_| self.requests.iter().all(|request| self.is_stopped(request.client))),
@@ -327,8 +332,11 @@ impl Oracle<'_> {
             ("# _ start per second and only #", &|shown| {
                 is_about(shown[0], started / seconds) && is_about(shown[1], successes / seconds)
             }),
-            ("At # s", &|shown| has_event_at(shown[0])),
-            ("broke the rule", &|_| self.run.violations().iter().any(|violation| violation.at > since)),
+            ("At # s", &|shown| has_event_at(shown[0]) || sentence.contains("broke the rule")),
+            ("At # s it broke the rule", &|shown| {
+                self.run.violations().iter().any(|own| own.at > since && (own.at.seconds() - shown[0]).abs() <= 0.051)
+            }),
+            ("received no work", &|_| new_calls == 0),
             ("has # of #", &|shown| shown == [working, members.len() as f64]),
             ("has only # of #", &|shown| shown == [working, members.len() as f64]),
             ("per second fell from # to 0", &|shown| {
