@@ -97,9 +97,22 @@ type Lines = Vec<(String, String)>;
 /// Returns the parts that every target has.
 fn base(player: &Player, target: Target, names: [&str; 2], state: (String, bool), lines: Lines) -> InspectorModel {
     let ([title, kind], (state, well)) = (names.map(str::to_owned), state);
-    let (wired, log, kept, more, charts, fields, family) = Default::default();
-    let entries = menu(player, target);
-    InspectorModel { target, title, kind, family, state, well, lines, wired, log, kept, more, charts, fields, entries }
+    InspectorModel {
+        target,
+        title,
+        kind,
+        family: None,
+        state,
+        well,
+        lines,
+        wired: Vec::new(),
+        log: Vec::new(),
+        kept: Vec::new(),
+        more: 0,
+        charts: Vec::new(),
+        fields: Vec::new(),
+        entries: menu(player, target),
+    }
 }
 
 fn field_lines(fields: Vec<(&'static str, String)>, world: &World) -> Lines {

@@ -254,11 +254,11 @@ fn place(place: &Place) -> Vec<String> {
 /// Says what became of a further quarter or more of the harmed requests, such as those at an overloaded survivor.
 fn other_fate(place: &Place, fates: &[FateRow]) -> Option<String> {
     let total: u64 = fates.iter().map(|row| row.counts.total()).sum();
-    let is_told = |row: &FateRow| {
+    let is_described = |row: &FateRow| {
         let is_same_kind = row.reason == place.reason || row.reason.is_overload() && place.reason.is_overload();
         row.component == place.component && is_same_kind || row.reason == Reason::LostCalls
     };
-    let index = fates.iter().position(|row| !is_told(row) && 4 * row.counts.total() >= total)?;
+    let index = fates.iter().position(|row| !is_described(row) && 4 * row.counts.total() >= total)?;
     fate_sentences(&fates[index..=index], ["request", "requests"]).pop()
 }
 

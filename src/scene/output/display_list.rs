@@ -55,7 +55,12 @@ impl Dot {
     pub(crate) fn mark_lines(&self) -> impl Iterator<Item = [Point; 2]> {
         let (at, half) = (Point::new(self.x, self.y), self.radius * 0.5);
         let lines = [(1.0, 0.0), (0.0, 1.0)].map(|(dx, dy)| [at.offset(dx, dy, -half), at.offset(dx, dy, half)]);
-        lines.into_iter().take(usize::from(self.mark != Mark::None) + usize::from(self.mark == Mark::Plus))
+        let count = match self.mark {
+            Mark::None => 0,
+            Mark::Minus => 1,
+            Mark::Plus => 2,
+        };
+        lines.into_iter().take(count)
     }
 
     /// Returns the corners of the arrowhead, tip first.

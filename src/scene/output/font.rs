@@ -88,7 +88,9 @@ impl Font {
                 lines.push(std::mem::replace(&mut line, rest));
             }
         }
-        lines.extend((!line.is_empty()).then_some(line));
+        if !line.is_empty() {
+            lines.push(line);
+        }
         lines
     }
 }
